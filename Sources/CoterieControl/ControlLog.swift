@@ -64,6 +64,8 @@ enum ControlWait {
     case layout(Layout)
     /// Answers an operator.
     case change(ReplyToken)
+    /// Answers an exchange of settings, which this node may have begun.
+    case settings(UInt64, bucket: ByteBuffer?, askedBy: MemberNumber)
     /// Answers a proposer, which may be this node.
     case vote(Message, to: MemberNumber)
     case round(UInt64)

@@ -26,6 +26,7 @@ package final class ControlMachine: NodePart {
     private let introductions: Introductions
     private let transitions: TransitionReports
     private let properties: BucketOverrides
+    private let changes: SettingsQuorum
     /// The replica has not reported its first `Service` yet.
     private var isStarting = true
 
@@ -45,6 +46,7 @@ package final class ControlMachine: NodePart {
         introductions = Introductions(view, log, events, voter, rounds)
         transitions = TransitionReports(view, log, events, layouts, succession)
         properties = BucketOverrides(view, log)
+        changes = SettingsQuorum(view, log, properties, staging)
     }
 
     package func handle(_ input: ControlInput, _ now: Now, _ effects: inout Effects) {
@@ -57,6 +59,7 @@ package final class ControlMachine: NodePart {
         case .stop:
             view.isStopping = true
             recovery.giveUp(Self.stopping, &effects)
+            changes.giveUp(Self.stopping, &effects)
             detector.tell(.stop, now, &effects)
         case .stopped: view.hasStopped = true
         case .timer(.membership): detector.tell(.timer, now, &effects)
@@ -71,6 +74,7 @@ package final class ControlMachine: NodePart {
             if let round = droppedTypes.tick(now) { rounds.want(round, &effects) }
             succession.tick(now, &effects)
             recovery.tick(now, &effects)
+            changes.tick(now, &effects)
         case .retry: introductions.retry(&effects)
         case .message(let message, let member): receive(message, from: member, now, &effects)
         case .clientMessage(let message, let connection): receive(message, from: connection, now, &effects)
@@ -86,11 +90,11 @@ package final class ControlMachine: NodePart {
         case .setProperties(let token, _) where view.isStopping, .propose(let token, _) where view.isStopping,
             .recover(let token, _) where view.isStopping, .stage(let token, _) where view.isStopping:
             refuse(token, Self.stopping, &effects)
-        case .setProperties(let token, let change): properties.set(change, for: token, now, &effects)
-        case .feedWanted(let key): properties.switchFeedOn(of: key.prefixes.bucket, now, &effects)
+        case .setProperties(let token, let change): changes.begin(.properties(change), for: token, now, &effects)
+        case .feedWanted(let key): properties.switchFeedOn(of: key.prefixes.bucket, &effects)
         case .propose(let token, let layout): voter.propose(layout, for: token, now, &effects)
         case .recover(let token, let lost): recovery.recover(without: lost, for: token, now, &effects)
-        case .stage(let token, let change): staging.stage(change, for: token, now, &effects)
+        case .stage(let token, let change): changes.begin(.staging(change), for: token, now, &effects)
         case .answerOwed(let member): detector.owesAnswer(member, now)
         case .timedOut(let members): detector.requestsTimedOut(at: members, now, &effects)
         case .adopt(let newer): adopt(newer, now, &effects)
@@ -141,8 +145,9 @@ package final class ControlMachine: NodePart {
             layouts.learn(reply.layout, from: member, &effects)
             recovery.receive(reply, from: member, now, &effects)
         case .prepare, .promised, .accept, .accepted: voter.receive(message, from: member, now, &effects)
-        case .properties(let update): properties.learn(update, &effects)
-        case .stagedUpdate(let update): staging.receive(update, &effects)
+        case .properties(let update): properties.learn([update], from: member, &effects)
+        case .stagedUpdate(let update): staging.learn([update], from: member, &effects)
+        case .settingsExchange(let exchange): changes.receive(exchange, from: member, now, &effects)
         case .joinRequest(let request): relocation.receive(request, from: member)
         case .introduce(let introduce): introductions.receive(introduce, from: member, &effects)
         case .introduceReply(let reply): introductions.receive(reply, from: member, now, &effects)
@@ -187,6 +192,8 @@ package final class ControlMachine: NodePart {
     private func resume(_ wait: ControlWait, _ failure: StorageFailure?, _ now: Now, _ effects: inout Effects) {
         switch (wait, failure) {
         case (.change(let token), _): confirmChange(to: token, unless: failure, &effects)
+        case (.settings(let id, let bucket, let member), _):
+            changes.isDurable(id, bucket: bucket, askedBy: member, unless: failure, now, &effects)
         case (.layout(let newer), nil): if layouts.mayAdopt(newer, &effects) { events.append(.layoutIsDurable(newer)) }
         case (.layout, _): layouts.recordingFailed()
         case (.round(let round), nil): rounds.reached(round, now, &effects)

@@ -39,11 +39,11 @@ public protocol NodeGateway: AnyObject, Sendable {
     func list(_ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void)
 
     /// The properties of a bucket (`ObjectKey.bucketPrefix`); with an empty bucket name, those of the type itself.
-    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void)
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (BucketProperties) -> Void)
 
-    /// Replaces a bucket's overrides; nil removes them. Durable on this node and sent to all peers before it calls back.
+    /// Changes a bucket's overrides. It succeeds once the change is durable at a majority of the voters.
     func setProperties(
-        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void)
+        _ patch: PropertiesPatch, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void)
 
     /// Tells the receivers of this node and of every connected member: in the order of the calls, and at most once.
     /// - Parameter answers: gets one answer from each receiver that gave one in time, in no order; nil asks for none. It is never
@@ -61,9 +61,6 @@ extension NodeGateway {
     public func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {}
     public func prefetch() {}
 }
-
-/// A bucket's properties: all that hold, and those of them that were set for this bucket.
-public typealias KnownProperties = (effective: BucketProperties, overridden: BucketProperties)
 
 /// What does not change while a node runs.
 public final class NodeInfo: Sendable {

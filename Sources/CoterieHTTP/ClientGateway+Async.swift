@@ -15,16 +15,16 @@ extension ClientGateway {
         await withCheckedContinuation { done in list(page, until: deadline) { done.resume(returning: $0) } }
     }
 
-    func properties(bucket: ByteBuffer, of type: BucketType) async throws(Problem) -> KnownProperties {
+    func properties(bucket: ByteBuffer, of type: BucketType) async throws(Problem) -> BucketProperties {
         let known = await withCheckedContinuation { done in
             properties(bucket: bucket, of: type) { done.resume(returning: $0) }
         }
         return try known.mapError { Problem($0, receipt: nil, kind: .read) }.get()
     }
 
-    func setProperties(_ properties: BucketProperties?, bucket: ByteBuffer) async -> Failure? {
+    func setProperties(_ patch: PropertiesPatch, bucket: ByteBuffer) async -> Failure? {
         await withCheckedContinuation { done in
-            setProperties(properties, bucket: bucket) { done.resume(returning: $0.result.failure) }
+            setProperties(patch, bucket: bucket) { done.resume(returning: $0.result.failure) }
         }
     }
 }

@@ -115,12 +115,11 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
 public struct PropertiesChange: Hashable, Sendable {
     /// `ObjectKey.bucketPrefix`. An empty bucket stands for the whole bucket type.
     public var bucket: ByteBuffer
-    /// Nil: back to the defaults.
-    public var properties: BucketProperties?
+    public var patch: PropertiesPatch
 
-    public init(bucket: ByteBuffer, properties: BucketProperties?) {
+    public init(bucket: ByteBuffer, patch: PropertiesPatch) {
         self.bucket = bucket
-        self.properties = properties
+        self.patch = patch
     }
 }
 

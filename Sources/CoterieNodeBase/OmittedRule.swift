@@ -190,6 +190,13 @@ public enum OmittedRule: Hashable, Sendable, CaseIterable {
     /// A cursor of any age is resumed.
     case refusingOldCursors
 
+    // MARK: Operators' settings (docs/internals/architecture.md)
+
+    /// A change of one property also sets all others, to what its node knows of them.
+    case mergingByProperty
+    /// A change is stamped without asking the voters what they have acknowledged.
+    case readingSettingsFirst
+
     // MARK: Zones
 
     /// Answers from other zones count towards a local quorum.

@@ -29,5 +29,5 @@ extension NodeMachine {
     public func unappliedWrite(in group: Group) -> Dot? { replica.acceptors[group]?.unapplied?.writes.first?.lastDot }
 
     /// What operators have set for buckets and bucket types.
-    public var propertyOverrides: [PropertiesUpdate] { view.properties.updates }
+    public var propertyOverrides: [PropertiesUpdate] { view.properties.overrides }
 }

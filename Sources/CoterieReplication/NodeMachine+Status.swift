@@ -125,7 +125,7 @@ extension NodeMachine {
 
     /// Only what an operator has set.
     public func overriddenProperties(bucket: ByteBuffer) -> BucketProperties {
-        view.properties[bucket]?.properties ?? BucketProperties()
+        view.properties[bucket]?.patch.values ?? BucketProperties()
     }
 
     /// Replaces the layout by an equal one, so that a thousand simulated nodes share its large tables.

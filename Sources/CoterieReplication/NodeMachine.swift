@@ -219,7 +219,7 @@ public final class NodeMachine {
         case .feedReply(let reply): tell(feed: .reply(reply, from: member), now, &effects)
         case .gossip, .layoutRequest, .layoutReply, .prepare, .promised, .accept, .accepted, .properties, .stagedUpdate,
             .introduce, .introduceReply, .joinRequest,
-            .roundReport, .handoverDone, .transitionReport:
+            .roundReport, .handoverDone, .transitionReport, .settingsExchange:
             tell(control: .message(message, from: member), now, &effects)
         // They are the transport's matter.
         case .hello, .refused, .heartbeat, .broadcastRequest, .broadcastReply: break

@@ -65,28 +65,31 @@ package struct PropertiesJSON: Sendable {
     private static let settable =
         "r, w, pr, pw, dw, node_confirms, basic_quorum, notfound_ok, sloppy_quorum, returnbody, timeout, ordered, ttl, feed"
 
-    /// Sets what `members` says over `overrides`; `"default"` or null takes an override away. For `ordered` only null
-    /// does, since `"default"` is one of its values.
-    package func apply(_ members: [String: JSONValue], to overrides: BucketProperties) throws(Refusal)
-        -> BucketProperties
-    {
-        var changed = overrides
+    /// The change that `members` asks for; `"default"` or null takes an override away. For `ordered` only null does, since
+    /// `"default"` is one of its values.
+    package func patch(_ members: [String: JSONValue]) throws(Refusal) -> PropertiesPatch {
+        var changed = BucketProperties()
+        var names: [PropertiesPatch.Name] = []
+        func set<Value>(_ name: PropertiesPatch.Name, _ property: inout Value, to value: Value) {
+            property = value
+            names.append(name)
+        }
         for (name, value) in members.sorted(by: { $0.key < $1.key }) {
             switch name {
-            case "r": changed.r = try quorum(name, value)
-            case "w": changed.w = try quorum(name, value)
-            case "pr": changed.pr = try quorum(name, value)
-            case "pw": changed.pw = try quorum(name, value)
-            case "dw": changed.dw = try quorum(name, value)
-            case "node_confirms": changed.nodeConfirms = try quorum(name, value)
-            case "basic_quorum": changed.basicQuorum = try boolean(name, value)
-            case "notfound_ok": changed.notfoundOK = try boolean(name, value)
-            case "sloppy_quorum": changed.sloppy = try boolean(name, value)
-            case "returnbody": changed.returnBody = try boolean(name, value)
-            case "timeout": changed.timeout = try timeout(name, value)
-            case "ordered": changed.ordered = try orderedMode(name, value)
-            case "ttl": changed.ttl = try ttl(name, value)
-            case "feed": changed.feed = try feed(name, value)
+            case "r": set(.r, &changed.r, to: try quorum(name, value))
+            case "w": set(.w, &changed.w, to: try quorum(name, value))
+            case "pr": set(.pr, &changed.pr, to: try quorum(name, value))
+            case "pw": set(.pw, &changed.pw, to: try quorum(name, value))
+            case "dw": set(.dw, &changed.dw, to: try quorum(name, value))
+            case "node_confirms": set(.nodeConfirms, &changed.nodeConfirms, to: try quorum(name, value))
+            case "basic_quorum": set(.basicQuorum, &changed.basicQuorum, to: try boolean(name, value))
+            case "notfound_ok": set(.notfoundOK, &changed.notfoundOK, to: try boolean(name, value))
+            case "sloppy_quorum": set(.sloppy, &changed.sloppy, to: try boolean(name, value))
+            case "returnbody": set(.returnBody, &changed.returnBody, to: try boolean(name, value))
+            case "timeout": set(.timeout, &changed.timeout, to: try timeout(name, value))
+            case "ordered": set(.ordered, &changed.ordered, to: try orderedMode(name, value))
+            case "ttl": set(.ttl, &changed.ttl, to: try ttl(name, value))
+            case "feed": set(.feed, &changed.feed, to: try feed(name, value))
             default: try checkFixed(name, value)
             }
         }
@@ -95,7 +98,7 @@ package struct PropertiesJSON: Sendable {
                 "bucket property \(invalid.name) is \(invalid.allowed) in the bucket type \(type.name) with n_val "
                     + "\(type.n), not \(invalid.value)")
         }
-        return changed
+        return PropertiesPatch(names, of: changed)
     }
 
     private func isDefault(_ value: JSONValue) -> Bool { value == .null || value == .string("default") }

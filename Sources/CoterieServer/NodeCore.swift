@@ -203,10 +203,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         machine.effectiveProperties(bucket: bucket, of: type)
     }
 
-    func overriddenProperties(bucket: ByteBuffer) -> BucketProperties {
-        machine.overriddenProperties(bucket: bucket)
-    }
-
     /// The own replica of a key; calls back on the event loop.
     func inspect(_ key: ObjectKey, _ done: @escaping @Sendable (ClientReply) -> Void) {
         feed(.inspect(token(done), key))

@@ -71,6 +71,7 @@ extension Message {
         case .accepted(let accepted): out.writeFrame(.accepted) { accepted.encode(into: &$0) }
         case .joinRequest(let request): out.writeFrame(.joinRequest) { request.encode(into: &$0) }
         case .stagedUpdate(let update): out.writeFrame(.stagedUpdate) { update.encode(into: &$0) }
+        case .settingsExchange(let exchange): out.writeFrame(.settingsExchange) { exchange.encode(into: &$0) }
         case .handoverDone(let done): out.writeFrame(.handoverDone) { done.encode(into: &$0) }
         case .transitionReport(let report): out.writeFrame(.transitionReport) { report.encode(into: &$0) }
         case .listPage(let page): out.writeFrame(.listPage) { page.encode(into: &$0) }
@@ -122,6 +123,7 @@ extension Message {
             case .accepted: return .accepted(try Accepted(decoding: reader))
             case .joinRequest: return .joinRequest(try JoinRequest(decoding: reader))
             case .stagedUpdate: return .stagedUpdate(try StagedUpdate(decoding: reader))
+            case .settingsExchange: return .settingsExchange(try SettingsExchange(decoding: reader))
             case .handoverDone: return .handoverDone(try HandoverDone(decoding: reader))
             case .transitionReport: return .transitionReport(try TransitionReport(decoding: reader))
             case .listPage: return .listPage(try ListPage(decoding: reader))

@@ -25,20 +25,3 @@ public struct JoinRequest: Hashable, Sendable {
         change.objection == nil ? change.joining.map { Member.Addresses(peer: $0.peer, http: $0.http) } : nil
     }
 }
-
-/// What is staged for one node, as of a hybrid time: the latest wins.
-public struct StagedUpdate: Hashable, Sendable {
-    public var change: StagedChange
-    /// It came about, or an operator took it back.
-    public var isOver: Bool
-    /// A `HybridTime`, ties broken by `author`.
-    public var time: UInt64
-    public var author: MemberNumber
-
-    public init(change: StagedChange, isOver: Bool, time: UInt64, author: MemberNumber) {
-        self.change = change
-        self.isOver = isOver
-        self.time = time
-        self.author = author
-    }
-}

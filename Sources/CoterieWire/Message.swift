@@ -58,6 +58,7 @@ public indirect enum Message: Hashable, Sendable {
     // A process that is no member yet, to a node; and members among each other.
     case joinRequest(JoinRequest)
     case stagedUpdate(StagedUpdate)
+    case settingsExchange(SettingsExchange)
     // A slot's successor to its owner; members among each other, while slots are handed over.
     case handoverDone(HandoverDone)
     case transitionReport(TransitionReport)
@@ -92,10 +93,10 @@ public struct Hello: Hashable, Sendable {
     /// From a member, for the nodes that join through it.
     public var ports = ProtocolPorts()
 
-    /// What this program speaks with clients, whose messages are the same in both versions. Version 4 adds wide pages.
-    public static let versions: ClosedRange<UInt32> = 3 ... 4
+    /// What this program speaks with clients, whose messages are the same in all versions. Version 4 adds wide pages.
+    public static let versions: ClosedRange<UInt32> = 3 ... 5
     /// The oldest version that another member may speak.
-    public static let oldestOfMembers: UInt32 = 4
+    public static let oldestOfMembers: UInt32 = 5
     /// The newest version that both ends speak; nil where there is none.
     public var spoken: UInt32? {
         let newest = min(maxVersion, Self.versions.upperBound)
@@ -437,23 +438,6 @@ public struct Gossip: Hashable, Sendable {
         self.epoch = epoch
         self.content = content
         self.wall = wall
-    }
-}
-
-/// The overrides of one bucket's properties, as of a hybrid time: the latest wins.
-public struct PropertiesUpdate: Hashable, Sendable {
-    /// `ObjectKey.bucketPrefix`; of the type alone (with an empty bucket) for the type's own properties.
-    public var bucket: ByteBuffer
-    public var properties: BucketProperties
-    /// A `HybridTime`, ties broken by `author`.
-    public var time: UInt64
-    public var author: MemberNumber
-
-    public init(bucket: ByteBuffer, properties: BucketProperties, time: UInt64, author: MemberNumber) {
-        self.bucket = bucket
-        self.properties = properties
-        self.time = time
-        self.author = author
     }
 }
 

@@ -38,6 +38,7 @@ public enum MessageKind: UInt8, Hashable, Sendable, CaseIterable {
     case ordering = 49
     case handoverDone = 50
     case transitionReport = 51
+    case settingsExchange = 52
     case listPage = 60
     case listedPage = 61
     case broadcastRequest = 62
@@ -83,6 +84,7 @@ extension Message {
         case .accepted: .accepted
         case .joinRequest: .joinRequest
         case .stagedUpdate: .stagedUpdate
+        case .settingsExchange: .settingsExchange
         case .handoverDone: .handoverDone
         case .transitionReport: .transitionReport
         case .listPage: .listPage

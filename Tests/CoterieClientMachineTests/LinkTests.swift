@@ -106,7 +106,7 @@ import Testing
     @Test func aNodeOfAnotherProtocolIsRefused() {
         var rig = Rig()
         _ = rig.start()
-        #expect(rig.up(1, versions: 5 ... 6) == ["disconnect 1"])
+        #expect(rig.up(1, versions: 8 ... 9) == ["disconnect 1"])
     }
 
     @Test func whoAnswersUnderAnothersAddressIsNotTrusted() {

@@ -17,24 +17,46 @@ import Testing
     func aChangeOfPropertiesIsAnsweredAfterItsBarrier(failure: StorageFailure?) throws {
         let bench = try Bench()
         bench.tell(.setProperties(ReplyToken(rawValue: 1), change))
+        bench.completeBarriers()
+        bench.answerExchanges(bench.takeEffects())
         let effects = bench.takeEffects()
-        #expect(effects.replies.isEmpty)
-        #expect(Bench.peers.allSatisfy { effects.messages(to: $0).map(\.kind) == [.properties] })
+        #expect(Bench.peers.allSatisfy { effects.messages(to: $0).map(\.kind) == [.properties, .settingsExchange] })
+        bench.answerExchanges(effects)
+        #expect(effects.replies.isEmpty && bench.takeEffects().replies.isEmpty)
         bench.completeBarriers(failure)
         #expect(bench.takeEffects().replies.map(\.failure?.outcome) == [failure == nil ? nil : .unknown])
     }
 
     @Test func aChangeThatTheStoreRefusesIsNeitherPublishedNorSent() throws {
         let bench = try Bench()
-        bench.controlStore.refusal = .diskFull("told so")
         bench.tell(.setProperties(ReplyToken(rawValue: 1), change))
+        bench.completeBarriers()
+        bench.controlStore.refusal = .diskFull("told so")
+        bench.answerExchanges(bench.takeEffects())
         let effects = bench.takeEffects()
         #expect(effects.replies.map(\.failure?.code) == [.readOnly] && effects.messages(to: peer).isEmpty)
         #expect(bench.view.properties[change.bucket] == nil)
     }
 
+    @Test func aVoterAnswersOnlyOnceTheChangeIsDurable() throws {
+        let bench = try Bench()
+        let update = PropertiesUpdate(bucket: change.bucket, patch: change.patch, stamp: .init(time: 7, author: peer))
+        var exchange = SettingsExchange(id: 5, isAnswer: false, bucket: change.bucket, properties: [update])
+        bench.controlStore.refusal = .diskFull("told so")
+        bench.tell(.message(.settingsExchange(exchange), from: peer))
+        bench.completeBarriers()
+        bench.controlStore.refusal = nil
+        bench.tell(.message(.settingsExchange(exchange), from: peer))
+        #expect(bench.takeEffects().messages(to: peer).isEmpty)
+        #expect(bench.controlStore.metadata(MetadataName.properties) != nil)
+        bench.completeBarriers()
+        exchange.isAnswer = true
+        #expect(bench.takeEffects().messages(to: peer) == [.settingsExchange(exchange)])
+    }
+
     private var change: PropertiesChange {
-        PropertiesChange(bucket: key("k").prefixes.bucket, properties: BucketProperties(w: .all))
+        PropertiesChange(
+            bucket: key("k").prefixes.bucket, patch: PropertiesPatch(replacingAllWith: BucketProperties(w: .all)))
     }
 
     @Test func aMemberWithAnotherStoreIsToldThatItWasKnown() throws {
@@ -95,6 +117,15 @@ import Testing
 
 extension Bench {
     fileprivate func tell(_ input: ControlInput) { run { control.handle(input, $0, &$1) } }
+
+    fileprivate func answerExchanges(_ effects: [Effect]) {
+        for peer in Self.peers {
+            for case .settingsExchange(var exchange) in effects.messages(to: peer) {
+                exchange.isAnswer = true
+                tell(.message(.settingsExchange(exchange), from: peer))
+            }
+        }
+    }
 
     fileprivate func completeBarriers(_ failure: StorageFailure? = nil) {
         while !controlStore.barriers.isEmpty { tell(.durable(controlStore.barriers.removeFirst(), failure)) }

@@ -195,14 +195,14 @@ package final class FakeNode: AdminGateway {
     }
 
     package func properties(
-        bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void
+        bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (BucketProperties) -> Void
     ) {
         let ofType = ObjectKey.bucketPrefix(type: ByteBuffer(string: type.name), bucket: ByteBuffer())
         let overrides = state.withLock { $0.overrides }
         let effective = [ofType, bucket].compactMap { overrides[$0] }.reduce(type.properties) {
             $0.merging(overrides: $1)
         }
-        done((effective, overrides[bucket] ?? BucketProperties()))
+        done(effective)
     }
 
     /// Delivers to this node alone, and answers, before it returns.
@@ -216,11 +216,11 @@ package final class FakeNode: AdminGateway {
     }
 
     package func setProperties(
-        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ patch: PropertiesPatch, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
         let result: ClientResult = state.withLock { state in
             if let failure = state.nextFailure.take() { return .failed(failure) }
-            state.overrides[bucket] = properties
+            state.overrides[bucket] = patch.applied(to: state.overrides[bucket] ?? BucketProperties())
             return .stored(context: VersionVector(), object: nil)
         }
         done(ClientReply(result: result, receipt: Receipt(coordinator: member, epoch: layout.epoch)))

@@ -188,8 +188,10 @@ import Testing
         let keys = ["b", "strict", "b"].map { ObjectKey(type: "lww", bucket: $0, key: "k") }
         var properties = BucketProperties()
         properties.w = .all
-        let change = PropertiesChange(bucket: keys[1].prefixes.bucket, properties: properties)
+        let change = PropertiesChange(
+            bucket: keys[1].prefixes.bucket, patch: PropertiesPatch(replacingAllWith: properties))
         cluster.feed(.setProperties(ReplyToken(rawValue: 9_000), change), to: MemberNumber(1))
+        cluster.settle()
         let writes = cluster.ask(1, keys.map { ClientRequest(key: $0, operation: put("k", "v").operation) })
         cluster.settle()
         #expect(writes.map { cluster.reply($0)?.receipt.met } == [2, 3, 2])

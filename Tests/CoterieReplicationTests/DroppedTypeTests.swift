@@ -84,7 +84,8 @@ extension TestCluster {
         let cluster = try TestCluster.withType()
         cluster.fill()
         let change = PropertiesChange(
-            bucket: key("k0", type: "t").prefixes.bucket, properties: BucketProperties(w: .count(3)))
+            bucket: key("k0", type: "t").prefixes.bucket,
+            patch: PropertiesPatch([.w], of: BucketProperties(w: .count(3))))
         cluster.feed(.setProperties(ReplyToken(rawValue: 900), change), to: MemberNumber(2))
         try cluster.drop()
         while !cluster.isNameFree, cluster.clock < 60_000_000_000 { cluster.step() }

@@ -15,7 +15,7 @@ import Testing
         var properties = BucketProperties()
         properties.w = .one
         if isFull { cluster[1].engine.refusal = .diskFull("told so") }
-        let change = PropertiesChange(bucket: bucket, properties: properties)
+        let change = PropertiesChange(bucket: bucket, patch: PropertiesPatch(replacingAllWith: properties))
         cluster.feed(.setProperties(ReplyToken(rawValue: 900), change), to: MemberNumber(1))
         cluster.settle()
         #expect(cluster.reply(900)?.isStored == !isFull)

@@ -117,8 +117,9 @@ extension TestCluster {
         _ = cluster.ask(1, (0 ..< 500).map { put("k\($0)", "v") })
         cluster.settle()
         let watcher = try Watcher(cluster)
-        #expect(cluster.call(2, put("new", "v")).isStored)
-        #expect(try watcher.changes() == ["new=v"] && watcher.changes(through: 2) == [])
+        #expect(cluster.call(2, put("new", "v") { $0.w = .all }).isStored)
+        #expect(try watcher.changes() == ["new=v"])
+        #expect(try watcher.changes(through: 2) == [])
         #expect(cluster.feedReads <= 2)
     }
 

@@ -12,7 +12,7 @@ import Testing
         let cluster = try TestCluster()
         func set(_ bucket: String, r: Quorum?, token: UInt64) {
             let prefix = ObjectKey(type: "default", bucket: bucket, key: "k").prefixes.bucket
-            let change = PropertiesChange(bucket: prefix, properties: r.map { BucketProperties(r: $0) })
+            let change = PropertiesChange(bucket: prefix, patch: PropertiesPatch([.r], of: BucketProperties(r: r)))
             cluster.feed(.setProperties(ReplyToken(rawValue: token), change), to: MemberNumber(1))
             cluster.settle()
         }

@@ -32,7 +32,8 @@ extension TestCluster {
     }
 
     func set(_ properties: BucketProperties, type: String = "default", at node: Int = 1) {
-        let change = PropertiesChange(bucket: key("k", type: type).prefixes.bucket, properties: properties)
+        let change = PropertiesChange(
+            bucket: key("k", type: type).prefixes.bucket, patch: PropertiesPatch(replacingAllWith: properties))
         feed(.setProperties(newToken(), change), to: MemberNumber(UInt32(node)))
         settle()
     }

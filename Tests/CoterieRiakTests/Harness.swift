@@ -61,14 +61,14 @@ final class ScriptedGateway: NodeGateway {
         done(fake.listNow(page))
     }
 
-    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (BucketProperties) -> Void) {
         fake.properties(bucket: bucket, of: type, done)
     }
 
     func setProperties(
-        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ patch: PropertiesPatch, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
-        fake.setProperties(properties, bucket: bucket, done)
+        fake.setProperties(patch, bucket: bucket, done)
     }
 
     func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {

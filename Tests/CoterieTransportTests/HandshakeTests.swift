@@ -58,7 +58,7 @@ struct HandshakeTests {
             $0.minVersion = 7
             $0.maxVersion = 9
         }
-        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 3 to 4"))
+        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 3 to 5"))
         #expect(
             refusal { $0.speaker = .member(number: MemberNumber(9), name: "n9", nonce: 1) }.reason == .unknownMember)
         let renamed = refusal { $0.speaker = .member(number: MemberNumber(1), name: "n3", nonce: 1) }
@@ -72,20 +72,20 @@ struct HandshakeTests {
         #expect(handshake.objection(to: hello { ($0.epoch, $0.layoutDigest) = (Epoch(2), 77) }) == nil)
     }
 
-    @Test func aNodeOfTheFirstReleaseIsToldToUpgradeAndItsClientsAreLetIn() throws {
-        let old = try #require(handshake.objection(to: hello { $0.maxVersion = 3 }))
+    @Test(arguments: [3, 4]) func aNodeOfAnEarlierReleaseIsToldToUpgradeAndItsClientsAreLetIn(version: UInt32) throws {
+        let old = try #require(handshake.objection(to: hello { $0.maxVersion = version }))
         #expect(old.reason == .unsupportedVersion && old.text.contains("stop all nodes"))
-        #expect(handshake.objection(to: hello { ($0.speaker, $0.maxVersion) = (.client(name: "cli"), 3) }) == nil)
+        #expect(handshake.objection(to: hello { ($0.speaker, $0.maxVersion) = (.client(name: "cli"), version) }) == nil)
     }
 
     @Test func aClientFromBeforeTheFirstReleaseIsRefused() {
         let old = hello { ($0.speaker, $0.minVersion, $0.maxVersion) = (.client(name: "cli"), 1, 2) }
         #expect(
-            handshake.objection(to: old) == Refusal(.unsupportedVersion, "protocol versions 1 to 2; n2 speaks 3 to 4"))
+            handshake.objection(to: old) == Refusal(.unsupportedVersion, "protocol versions 1 to 2; n2 speaks 3 to 5"))
     }
 
     @Test func aRangeOfVersionsThatHoldsOursWillDo() {
-        #expect(handshake.objection(to: hello { ($0.minVersion, $0.maxVersion) = (0, 4) }) == nil)
+        #expect(handshake.objection(to: hello { ($0.minVersion, $0.maxVersion) = (0, 5) }) == nil)
     }
 
     @Test func pausesDoubleUpToABoundAndAreShortAgainAfterSuccess() {

@@ -212,9 +212,12 @@ struct RandomMessages {
                 Gossip(
                     epoch: epoch(), content: bytes(), wall: WallTime(milliseconds: Int64(number() >> 1)))
             )
-        case .properties:
-            return .properties(
-                PropertiesUpdate(bucket: bytes(), properties: properties(), time: number(), author: member()))
+        case .properties: return .properties(propertiesUpdate())
+        case .settingsExchange:
+            return .settingsExchange(
+                SettingsExchange(
+                    id: number(), isAnswer: flag(), bucket: maybe { $0.bytes() },
+                    properties: list { $0.propertiesUpdate() }, staged: list { $0.stagedUpdate() }))
         case .introduce: return .introduce(Introduce(epoch: epoch(), store: generator.next()))
         case .introduceReply:
             let known = list { KnownStore($0.member(), store: $0.generator.next()) }

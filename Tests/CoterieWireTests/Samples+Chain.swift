@@ -25,6 +25,11 @@ extension Samples {
             peer: Endpoint(host: "10.0.0.6", port: 7106), http: Endpoint(host: "::1", port: 8106), process: 7)
         let change = StagedChange(
             node: "n6", joining: joining, standing: .staying, weight: 2, zone: "b", replaces: "n2")
+        func stamp(_ time: UInt64) -> SettingStamp { SettingStamp(time: time, author: MemberNumber(2)) }
+        let leaving = StagedUpdate(
+            change: StagedChange(node: "n3", standing: .leaving), state: .waiting, stamp: stamp(77))
+        let noTTL = PropertiesUpdate(
+            bucket: ByteBuffer(string: "b"), patch: PropertiesPatch([.ttl], of: BucketProperties()), stamp: stamp(77))
         return [
             ("prepare", .prepare(Prepare(epoch: epoch, ballot: ballot))),
             ("prepare-restores", .prepare(Prepare(epoch: epoch, ballot: ballot, restores: true))),
@@ -37,17 +42,19 @@ extension Samples {
             ("accepted", .accepted(Accepted(epoch: epoch, ballot: ballot))),
             ("accepted-refused", .accepted(Accepted(epoch: epoch, ballot: ballot, refused: higher))),
             ("join", .joinRequest(JoinRequest(change: change))),
-            (
-                "staged",
-                .stagedUpdate(
-                    StagedUpdate(
-                        change: StagedChange(node: "n3", standing: .leaving), isOver: false, time: 77,
-                        author: MemberNumber(2)))
-            ),
+            ("staged", .stagedUpdate(leaving)),
             (
                 "staged-over",
-                .stagedUpdate(
-                    StagedUpdate(change: StagedChange(node: "n3"), isOver: true, time: 78, author: MemberNumber(2)))
+                .stagedUpdate(StagedUpdate(change: StagedChange(node: "n3"), state: .withdrawn, stamp: stamp(78)))
+            ),
+            ("staged-done", .stagedUpdate(StagedUpdate(change: leaving.change, state: .done, stamp: stamp(77)))),
+            (
+                "settings-staged",
+                .settingsExchange(SettingsExchange(id: 9, isAnswer: true, bucket: nil, staged: [leaving]))
+            ),
+            (
+                "settings-properties",
+                .settingsExchange(SettingsExchange(id: 9, isAnswer: false, bucket: noTTL.bucket, properties: [noTTL]))
             ),
         ]
     }
@@ -68,10 +75,19 @@ extension RandomMessages {
         case .accepted:
             return .accepted(Accepted(epoch: epoch(), ballot: ballot(), refused: maybe { $0.ballot() }))
         case .joinRequest: return .joinRequest(JoinRequest(change: change()))
-        default:
-            return .stagedUpdate(StagedUpdate(change: change(), isOver: flag(), time: number(), author: member()))
+        default: return .stagedUpdate(stagedUpdate())
         }
     }
+
+    mutating func stagedUpdate() -> StagedUpdate {
+        StagedUpdate(change: change(), state: flag() ? .waiting : flag() ? .done : .withdrawn, stamp: stamp())
+    }
+
+    mutating func propertiesUpdate() -> PropertiesUpdate {
+        PropertiesUpdate(bucket: bytes(), patch: PropertiesPatch(properties(), untouched: number()), stamp: stamp())
+    }
+
+    private mutating func stamp() -> SettingStamp { SettingStamp(time: number(), author: member()) }
 
     private mutating func ballot() -> Ballot { Ballot(number: number(), nonce: number()) }
 

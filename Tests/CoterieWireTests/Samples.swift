@@ -510,11 +510,14 @@ enum Samples {
             ),
             (
                 "properties",
-                .properties(PropertiesUpdate(bucket: bucket, properties: properties, time: 77, author: author))
+                .properties(
+                    PropertiesUpdate(
+                        bucket: bucket, patch: .init(replacingAllWith: properties),
+                        stamp: .init(time: 77, author: author)))
             ),
             (
                 "properties-reset",
-                .properties(PropertiesUpdate(bucket: bucket, properties: .init(), time: 78, author: author))
+                .properties(PropertiesUpdate(bucket: bucket, patch: .reset, stamp: .init(time: 78, author: author)))
             ),
             ("introduce", .introduce(Introduce(epoch: Epoch(4), store: 0x0102_0304_0506_0708))),
             ("introduced-new", .introduceReply(IntroduceReply(epoch: Epoch(4), knownBefore: false, known: []))),

@@ -63,6 +63,7 @@ extension MessageKind {
         case .accepted: ProtoAccepted.self
         case .joinRequest: ProtoJoinRequest.self
         case .stagedUpdate: ProtoStagedUpdate.self
+        case .settingsExchange: ProtoSettingsExchange.self
         case .request: ProtoRequest.self
         case .response: ProtoResponse.self
         case .store: ProtoStore.self

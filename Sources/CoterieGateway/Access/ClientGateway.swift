@@ -86,7 +86,7 @@ public final class ClientGateway: Sendable {
 
     /// See `NodeGateway.properties`.
     public func properties(
-        bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (Result<KnownProperties, Failure>) -> Void
+        bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (Result<BucketProperties, Failure>) -> Void
     ) {
         if let denial = session.denial(of: Scope(prefix: bucket).map(Action.browse) ?? .unknown) {
             return deny(.failure(denial), done)
@@ -96,14 +96,14 @@ public final class ClientGateway: Sendable {
 
     /// See `NodeGateway.setProperties`.
     public func setProperties(
-        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ patch: PropertiesPatch, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
         let scope = Scope(prefix: bucket)
         if let denial = session.denial(of: scope.map(Action.configure) ?? .unknown) { return deny(reply(denial), done) }
         let names = [scope?.type, scope?.bucket].compactMap { $0.map { String(buffer: $0) } }.joined(separator: "/")
-        node.setProperties(properties, bucket: bucket) { [session] reply in
+        node.setProperties(patch, bucket: bucket) { [session] reply in
             session.audit(
-                "\(properties == nil ? "reset" : "set") the properties of \(names)",
+                "\(patch == .reset ? "reset" : "set") the properties of \(names)",
                 outcome: reply.result.failure?.code.description ?? "done")
             done(reply)
         }

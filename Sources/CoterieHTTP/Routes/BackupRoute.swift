@@ -41,7 +41,8 @@ extension Routes {
         do throws(Failure) {
             for override in change.overrides {
                 let bucket = ByteBuffer(bytes: override.bucket)
-                if let failure = await data.setProperties(override.properties.value, bucket: bucket) { throw failure }
+                let patch = PropertiesPatch(replacingAllWith: override.properties.value)
+                if let failure = await data.setProperties(patch, bucket: bucket) { throw failure }
             }
             let added = change.users.isEmpty ? [] : try await users?.add(change.users) ?? []
             change.users = change.users.filter { added.contains($0.key) }

@@ -15,19 +15,17 @@ extension Routes {
         let type = try bucketType(name)
         let form = PropertiesJSON(type: type, bucket: bucket)
         let prefix = ObjectKey.bucketPrefix(type: name, bucket: bucket ?? ByteBuffer())
-        var changed: BucketProperties?
+        var patch = PropertiesPatch.reset
         switch call.method {
         case .put:
             let members = try await sentProperties(call)
-            // As set, not as effective: a value stays set when the type comes to have the same one, or had it already.
-            let overridden = try await data.properties(bucket: prefix, of: type).overridden
-            do { changed = try form.apply(members, to: overridden) } catch { throw Problem.bad(error.text) }
+            do { patch = try form.patch(members) } catch { throw Problem.bad(error.text) }
         case .delete: break
         default:
-            let effective = try await data.properties(bucket: prefix, of: type).effective
+            let effective = try await data.properties(bucket: prefix, of: type)
             return Answer(.ok, json: ["props": form.members(effective, isDurable: gateway.info.isDurable)])
         }
-        if let failure = await data.setProperties(changed, bucket: prefix) {
+        if let failure = await data.setProperties(patch, bucket: prefix) {
             throw Problem(failure, receipt: nil, kind: .write)
         }
         return Answer(.noContent)

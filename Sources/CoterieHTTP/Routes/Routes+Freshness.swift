@@ -38,7 +38,7 @@ extension Routes {
             return nil
         }
         let bucket = ObjectKey.bucketPrefix(type: path.type, bucket: path.bucket)
-        guard let properties = try? await data.properties(bucket: bucket, of: type).effective else { return nil }
+        guard let properties = try? await data.properties(bucket: bucket, of: type) else { return nil }
         let quorum = (kind == .read ? properties.w : properties.r) ?? .quorum
         guard quorum != .localQuorum else { return nil }
         let other = quorum.resolved(n: asked.n)

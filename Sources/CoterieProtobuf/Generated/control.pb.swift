@@ -430,7 +430,7 @@ package nonisolated struct ProtoLayoutReply: Sendable {
   fileprivate var _layout: Data? = nil
 }
 
-/// Kind 6. The overrides of one bucket's properties; the latest time wins.
+/// Kind 6. A change of some overrides of one bucket. Of each property the latest time wins.
 package nonisolated struct ProtoPropertiesUpdate: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -446,8 +446,9 @@ package nonisolated struct ProtoPropertiesUpdate: Sendable {
   /// Clears the value of `bucket`. Subsequent reads from it will return its default value.
   package mutating func clearBucket() {self._bucket = nil}
 
-  package var properties: ProtoProperties {
-    get {_properties ?? ProtoProperties()}
+  /// message Properties: as a field of that type, it would need shared storage on the heap
+  package var properties: Data {
+    get {_properties ?? Data()}
     set {_properties = newValue}
   }
   /// Returns true if `properties` has been explicitly set.
@@ -460,12 +461,15 @@ package nonisolated struct ProtoPropertiesUpdate: Sendable {
 
   package var author: UInt64 = 0
 
+  /// a bit for each property that is left alone, in the order of PropertiesPatch.Name
+  package var untouched: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _bucket: Data? = nil
-  fileprivate var _properties: ProtoProperties? = nil
+  fileprivate var _properties: Data? = nil
 }
 
 /// Kind 7. A member whose store has never served, or was lost, asks whether it has lived before.
@@ -1283,7 +1287,7 @@ package nonisolated struct ProtoJoinRequest: Sendable {
   fileprivate var _change: ProtoStagedChange? = nil
 }
 
-/// Kind 15. Members among each other: the latest wins.
+/// Kind 15. Members among each other: of each field the latest time wins.
 package nonisolated struct ProtoStagedUpdate: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1298,17 +1302,51 @@ package nonisolated struct ProtoStagedUpdate: Sendable {
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
   package mutating func clearChange() {self._change = nil}
 
-  package var isOver: Bool = false
+  /// with all earlier updates of its node
+  package var isWithdrawn: Bool = false
 
   package var time: UInt64 = 0
 
   package var author: UInt64 = 0
+
+  package var isDone: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _change: ProtoStagedChange? = nil
+}
+
+/// Kind 52. A voter makes the updates durable, and answers with its own.
+package nonisolated struct ProtoSettingsExchange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: UInt64 = 0
+
+  package var isAnswer: Bool = false
+
+  /// absent: about the staged changes
+  package var bucket: Data {
+    get {_bucket ?? Data()}
+    set {_bucket = newValue}
+  }
+  /// Returns true if `bucket` has been explicitly set.
+  package var hasBucket: Bool {self._bucket != nil}
+  /// Clears the value of `bucket`. Subsequent reads from it will return its default value.
+  package mutating func clearBucket() {self._bucket = nil}
+
+  package var properties: [ProtoPropertiesUpdate] = []
+
+  package var staged: [ProtoStagedUpdate] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _bucket: Data? = nil
 }
 
 /// Kind 50. A slot's successor has its content durably.
@@ -1864,7 +1902,7 @@ nonisolated extension ProtoLayoutReply: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoPropertiesUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PropertiesUpdate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}properties\0\u{1}time\0\u{1}author\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}properties\0\u{1}time\0\u{1}author\0\u{1}untouched\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1873,9 +1911,10 @@ nonisolated extension ProtoPropertiesUpdate: SwiftProtobuf.Message, SwiftProtobu
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBytesField(value: &self._bucket) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._properties) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self._properties) }()
       case 3: try { try decoder.decodeSingularFixed64Field(value: &self.time) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.author) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.untouched) }()
       default: break
       }
     }
@@ -1890,13 +1929,16 @@ nonisolated extension ProtoPropertiesUpdate: SwiftProtobuf.Message, SwiftProtobu
       try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
     } }()
     try { if let v = self._properties {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
     } }()
     if self.time != 0 {
       try visitor.visitSingularFixed64Field(value: self.time, fieldNumber: 3)
     }
     if self.author != 0 {
       try visitor.visitSingularUInt64Field(value: self.author, fieldNumber: 4)
+    }
+    if self.untouched != 0 {
+      try visitor.visitSingularUInt64Field(value: self.untouched, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1906,6 +1948,7 @@ nonisolated extension ProtoPropertiesUpdate: SwiftProtobuf.Message, SwiftProtobu
     if lhs._properties != rhs._properties {return false}
     if lhs.time != rhs.time {return false}
     if lhs.author != rhs.author {return false}
+    if lhs.untouched != rhs.untouched {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3138,7 +3181,7 @@ nonisolated extension ProtoJoinRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoStagedUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StagedUpdate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}change\0\u{3}is_over\0\u{1}time\0\u{1}author\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}change\0\u{3}is_withdrawn\0\u{1}time\0\u{1}author\0\u{3}is_done\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3147,9 +3190,10 @@ nonisolated extension ProtoStagedUpdate: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._change) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.isOver) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isWithdrawn) }()
       case 3: try { try decoder.decodeSingularFixed64Field(value: &self.time) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.author) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isDone) }()
       default: break
       }
     }
@@ -3163,8 +3207,8 @@ nonisolated extension ProtoStagedUpdate: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._change {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    if self.isOver != false {
-      try visitor.visitSingularBoolField(value: self.isOver, fieldNumber: 2)
+    if self.isWithdrawn != false {
+      try visitor.visitSingularBoolField(value: self.isWithdrawn, fieldNumber: 2)
     }
     if self.time != 0 {
       try visitor.visitSingularFixed64Field(value: self.time, fieldNumber: 3)
@@ -3172,14 +3216,72 @@ nonisolated extension ProtoStagedUpdate: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.author != 0 {
       try visitor.visitSingularUInt64Field(value: self.author, fieldNumber: 4)
     }
+    if self.isDone != false {
+      try visitor.visitSingularBoolField(value: self.isDone, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoStagedUpdate, rhs: ProtoStagedUpdate) -> Bool {
     if lhs._change != rhs._change {return false}
-    if lhs.isOver != rhs.isOver {return false}
+    if lhs.isWithdrawn != rhs.isWithdrawn {return false}
     if lhs.time != rhs.time {return false}
     if lhs.author != rhs.author {return false}
+    if lhs.isDone != rhs.isDone {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoSettingsExchange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SettingsExchange"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}is_answer\0\u{1}bucket\0\u{1}properties\0\u{1}staged\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isAnswer) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self._bucket) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.properties) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.staged) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.id != 0 {
+      try visitor.visitSingularFixed64Field(value: self.id, fieldNumber: 1)
+    }
+    if self.isAnswer != false {
+      try visitor.visitSingularBoolField(value: self.isAnswer, fieldNumber: 2)
+    }
+    try { if let v = self._bucket {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
+    } }()
+    if !self.properties.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.properties, fieldNumber: 4)
+    }
+    if !self.staged.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.staged, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoSettingsExchange, rhs: ProtoSettingsExchange) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.isAnswer != rhs.isAnswer {return false}
+    if lhs._bucket != rhs._bucket {return false}
+    if lhs.properties != rhs.properties {return false}
+    if lhs.staged != rhs.staged {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -112,8 +112,8 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
                 resuming(ticket) { (known) throws(RiakError) in
                     try then(try known.mapError { RiakError($0.code, $0.message) }.get())
                 })
-        case .set(let properties, let bucket, let then):
-            node.setProperties(properties, bucket: bucket, resuming(ticket, then))
+        case .set(let patch, let bucket, let then):
+            node.setProperties(patch, bucket: bucket, resuming(ticket, then))
         case .list(let page, let deadline, let then): node.list(page, until: deadline, resuming(ticket, then))
         case .part(let frame, let then):
             stream = Stream(ticket: ticket, unwritten: frame, rest: then)

@@ -19,22 +19,17 @@ extension RiakProtocol {
         let form = PropertiesJSON(type: type, bucket: bucket)
         switch code {
         case .getBucket, .getBucketType:
-            return .properties(bucket: prefix, of: type) { [isDurable = node.info.isDurable] known in
-                let members = form.members(known.effective, isDurable: isDurable)
+            return .properties(bucket: prefix, of: type) { [isDurable = node.info.isDurable] effective in
+                let members = form.members(effective, isDurable: isDurable)
                 return .answer(code) { out in out.writeField(1) { RiakProperties.write(members, into: &$0) } }
             }
-        case .resetBucket: return .set(nil, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
+        case .resetBucket:
+            return .set(.reset, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
         default:
             guard let properties = request.properties else { throw .bad("the field props is missing") }
-            return .properties(bucket: prefix, of: type) { (known) throws(RiakError) in
-                let changed: BucketProperties
-                do throws(RiakConventions.Refusal) {
-                    changed = try form.apply(properties, to: known.overridden)
-                } catch {
-                    throw .bad(error.text)
-                }
-                return .set(changed, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
-            }
+            let patch: PropertiesPatch
+            do throws(RiakConventions.Refusal) { patch = try form.patch(properties) } catch { throw .bad(error.text) }
+            return .set(patch, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
         }
     }
 

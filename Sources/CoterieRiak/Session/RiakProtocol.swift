@@ -16,8 +16,8 @@ enum Step {
     /// The frames of the answer.
     case answer(ByteBuffer)
     case ask(ClientRequest, then: @Sendable (ClientReply) throws(RiakError) -> Step)
-    case properties(bucket: ByteBuffer, of: BucketType, then: @Sendable (KnownProperties) throws(RiakError) -> Step)
-    case set(BucketProperties?, bucket: ByteBuffer, then: @Sendable (ClientReply) throws(RiakError) -> Step)
+    case properties(bucket: ByteBuffer, of: BucketType, then: @Sendable (BucketProperties) throws(RiakError) -> Step)
+    case set(PropertiesPatch, bucket: ByteBuffer, then: @Sendable (ClientReply) throws(RiakError) -> Step)
 
     case list(ListPage, until: NIODeadline, then: @Sendable (ListedPage.Status) throws(RiakError) -> Step)
     /// A frame of an answer that has more; the rest is made when the client has taken it.

@@ -36,14 +36,14 @@ final class DirectGateway: NodeGateway {
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { core.expect(key, isWrite: isWrite) }
     func prefetch() { core.prefetch() }
 
-    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
-        done((core.effectiveProperties(bucket: bucket, of: type), core.overriddenProperties(bucket: bucket)))
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (BucketProperties) -> Void) {
+        done(core.effectiveProperties(bucket: bucket, of: type))
     }
 
     func setProperties(
-        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ patch: PropertiesPatch, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
-        core.setProperties(PropertiesChange(bucket: bucket, properties: properties), done)
+        core.setProperties(PropertiesChange(bucket: bucket, patch: patch), done)
     }
 
     func list(

@@ -58,14 +58,14 @@ final class HTTPGateway: AdminGateway {
         core.eventLoop.execute { self.direct.list(page, until: deadline, done) }
     }
 
-    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (BucketProperties) -> Void) {
         core.eventLoop.execute { self.direct.properties(bucket: bucket, of: type, done) }
     }
 
     func setProperties(
-        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ patch: PropertiesPatch, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
-        core.eventLoop.execute { self.direct.setProperties(properties, bucket: bucket, done) }
+        core.eventLoop.execute { self.direct.setProperties(patch, bucket: bucket, done) }
     }
 
     func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {

@@ -53,14 +53,14 @@ final class RelayedGateway: NodeGateway {
         return false
     }
 
-    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (BucketProperties) -> Void) {
         core.eventLoop.execute { [self] in direct.properties(bucket: bucket, of: type, here(done)) }
     }
 
     func setProperties(
-        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ patch: PropertiesPatch, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
-        core.eventLoop.execute { [self] in direct.setProperties(properties, bucket: bucket, here(done)) }
+        core.eventLoop.execute { [self] in direct.setProperties(patch, bucket: bucket, here(done)) }
     }
 
     func list(

@@ -97,7 +97,7 @@ public struct PlantedBug: Sendable {
     }
 
     public static let all: [PlantedBug] = [
-        ofReplication, ofRanks, ofZones, ofDirectories, ofExpiry, ofOrdering, ofIndexes, ofFeeds,
+        ofReplication, ofRanks, ofZones, ofDirectories, ofExpiry, ofOrdering, ofIndexes, ofFeeds, ofSettings,
     ].flatMap { $0 }
 
     private static let ofReplication: [PlantedBug] = [

@@ -29,6 +29,8 @@ public struct FeedRun: Sendable {
     public var omitted: OmittedRule?
     /// Whether the feed outlasts every pause of a watcher, and the five rounds that a tombstone rests anyway.
     var isLong = false
+    /// The keys and writes of a long feed, but a short retention.
+    var hasManyKeys = false
 
     /// For the watchers to catch up, once all owners hold the same.
     private static let drain = TimeSpan.seconds(120)
@@ -36,8 +38,7 @@ public struct FeedRun: Sendable {
     public init(seed: UInt64, without omitted: OmittedRule? = nil) { (self.seed, self.omitted) = (seed, omitted) }
 
     public func run() throws(LayoutError) -> Result {
-        let world = try World(isLong ? planOfLongFeed : plan)
-        world.asideReplies = [:]
+        let world = try World(isLong || hasManyKeys ? planOfManyKeys : plan)
         let watchers = Watchers(in: world, retainedRounds: isLong ? 100 : 3, SeededGenerator(seed: seed ^ 0x4665_6564))
         while world.step() { watchers.tend() }
         let report = world.report()
@@ -53,7 +54,7 @@ public struct FeedRun: Sendable {
     }
 
     /// Many keys, so that a delete is often a key's last write. With even seeds, blackouts take back what slow disks have not synced.
-    private var planOfLongFeed: RunPlan {
+    private var planOfManyKeys: RunPlan {
         var plan = RunPlan(seed: seed)
         plan.use(.siblings)
         plan.bucketTypes.append(BucketType(name: Watchers.expiringType, n: plan.replicas, kind: .siblings))
@@ -71,11 +72,7 @@ public struct FeedRun: Sendable {
 
     /// The feed promises nothing once two owners of a key have lost it.
     private var plan: RunPlan {
-        var options = SimulationRun.Options()
-        (options.changesLayouts, options.changesMembers) = (seed % 3 > 0, seed % 3 == 2)
-        (options.hasDisasters, options.createsTypes, options.lists) = (false, false, false)
-        let plans = (0...).lazy.map { RunPlan(seed: seed &* 1_000 &+ $0, options: options) }
-        var plan = plans.first { $0.replicas >= 3 && $0.faults.badDisks.count < 2 } ?? RunPlan(seed: seed)
+        var plan = RunPlan(losingAtMostOneDisk: seed)
         plan.use(seed.isMultiple(of: 2) ? .siblings : [.lww, .set, .counter, .map][Int(seed / 2 % 4)])
         plan.bucketTypes.append(
             BucketType(name: Watchers.expiringType, n: plan.replicas, kind: seed % 4 < 2 ? .siblings : .set))

@@ -35,7 +35,7 @@ final class Watchers {
     private var draws: SeededGenerator
     private let watchers: [Watcher]
     private let expiring = (0 ..< 6).map { ObjectKey(type: expiringType, bucket: "b", key: "k\($0)") }
-    private var calls: [(token: ReplyToken, then: (ClientReply?) -> Void)] = []
+    private let calls: AsideCalls
     private var nextLook: Int64 = 0
     /// Nil until all owners hold the same. Then, the keys that no read has found equal to their view, and why.
     private var unequal: [ObjectKey: String]?
@@ -45,6 +45,7 @@ final class Watchers {
 
     init(in world: World, retainedRounds: Int64, _ draws: SeededGenerator) {
         (self.world, self.retainedRounds, self.draws) = (world, retainedRounds, draws)
+        calls = AsideCalls(in: world, self.draws.split())
         let buckets = Dictionary(grouping: world.keys + expiring) { $0.prefixes.bucket }
         watchers = buckets.values.sorted { $0[0] < $1[0] }.map(Watcher.init)
     }
@@ -58,11 +59,8 @@ final class Watchers {
     }
 
     func tend() {
-        guard world.stage != .bootstrap, world.asideReplies?.isEmpty == false || world.now >= nextLook else { return }
-        let (replies, ended) = (world.asideReplies ?? [:], calls.filter { world.doorCalls[$0.token] == nil })
-        world.asideReplies = [:]
-        calls.removeAll { call in ended.contains { $0.token == call.token } }
-        for call in ended { call.then(replies[call.token]) }
+        guard world.stage != .bootstrap, calls.hasReplies || world.now >= nextLook else { return }
+        calls.deliver()
         for watcher in watchers where !watcher.isWaiting && world.now >= watcher.nextPoll { poll(watcher) }
         guard world.now >= nextLook else { return }
         nextLook = world.now + World.phaseStep
@@ -70,25 +68,16 @@ final class Watchers {
         if unequal != nil, draws.chance(1, in: 50) { for watcher in watchers { compare(watcher) } }
     }
 
-    /// - Parameter then: gets nil if the node has gone.
-    private func ask(_ input: (ReplyToken, SimulatedNode) -> Input, then: @escaping (ClientReply?) -> Void) {
-        guard let node = draws.pick(world.members.filter { $0.state == .up }) else { return then(nil) }
-        var asked: ReplyToken?
-        world.callDoor(of: node, as: .aside(node: node.index)) { token in
-            asked = token
-            return input(token, node)
-        }
-        if let asked { calls.append((asked, then)) } else { then(nil) }
-    }
-
     /// A first watcher's feed would keep tombstones for longer than a run lasts, so the property is set first.
     private func poll(_ watcher: Watcher) {
         watcher.isWaiting = true
         let bucket = watcher.scope.prefixes.bucket
         let feed = FeedRetention(world.plan.replication.roundInterval * retainedRounds)
-        ask { token, node in
+        calls.ask { token, node in
             if watcher.start == .snapshot, node.machine?.overriddenProperties(bucket: bucket).feed == nil {
-                return .setProperties(token, PropertiesChange(bucket: bucket, properties: BucketProperties(feed: feed)))
+                return .setProperties(
+                    token,
+                    PropertiesChange(bucket: bucket, patch: PropertiesPatch([.feed], of: BucketProperties(feed: feed))))
             }
             return .client(token, ClientRequest(polling: watcher.scope, from: watcher.start, timeout: .seconds(4)))
         } then: { [unowned self] reply in
@@ -131,7 +120,7 @@ final class Watchers {
             request.operation = .update(SetOperation(adds: [value]).canonicalBytes(), context: nil, id: nil)
         }
         request.options.ttl = .after(.milliseconds(Int64(1 + draws.below(400))))
-        ask { token, _ in
+        calls.ask { token, _ in
             .client(token, request)
         } then: { _ in
         }
@@ -142,7 +131,7 @@ final class Watchers {
         for key in watcher.keys where unequal?[key] != nil {
             var request = ClientRequest(key: key, operation: .get)
             (request.options.r, request.options.ordered) = (.all, .off)
-            ask { token, _ in
+            calls.ask { token, _ in
                 .client(token, request)
             } then: { [unowned self] reply in
                 guard unequal?[key] != nil else { return }

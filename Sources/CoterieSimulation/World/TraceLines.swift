@@ -39,7 +39,7 @@ extension Message {
         case .layoutReply(let reply): "\(reply.layout.readableBytes) bytes"
         case .heartbeat(let beat): "#\(beat.sequence)\(beat.isReply ? " answer" : "")"
         case .gossip(let gossip): (try? MembershipMessage(decoding: gossip.content)).map { "\($0)" } ?? "unreadable"
-        case .properties(let update): "\(update.time) by \(update.author)"
+        case .properties(let update): "\(update.stamp.time) by \(update.stamp.author)"
         case .introduce(let introduce): "\(introduce.epoch)"
         case .introduceReply(let reply):
             (reply.knownBefore ? "known before" : "not known before") + ", knows \(reply.known.map(\.member))"
@@ -70,7 +70,8 @@ extension Message {
         case .accepted(let accepted):
             "\(accepted.epoch) in \(accepted.ballot)" + (accepted.refused.map { " refused for \($0)" } ?? "")
         case .joinRequest(let request): request.change.node
-        case .stagedUpdate(let update): "\(update.change.node)\(update.isOver ? " over" : "") at \(update.time)"
+        case .stagedUpdate(let update): "\(update.change.node) \(update.state) at \(update.stamp.time)"
+        case .settingsExchange(let exchange): "\(exchange.isAnswer ? "answers" : "asks") \(exchange.id)"
         case .handoverDone(let done): "\(done.partition) slot \(done.slot), \(done.epoch)"
         case .transitionReport(let report):
             "\(report.epoch), complete \(report.complete.map(\.partition)), learnt by \(report.learnt)"

@@ -41,22 +41,6 @@ extension Gossip: ProtobufConvertible {
     }
 }
 
-extension PropertiesUpdate: ProtobufConvertible {
-    package init(proto: ProtoPropertiesUpdate) throws(ProtobufError) {
-        let properties = try BucketProperties(proto: proto.properties)
-        try require(proto.hasBucket, field: 1)
-        try require(proto.hasProperties, field: 2)
-        self.init(
-            bucket: ByteBuffer(proto: proto.bucket), properties: properties, time: proto.time,
-            author: try MemberNumber(proto: proto.author))
-    }
-
-    package func fill(_ proto: inout ProtoPropertiesUpdate) {
-        (proto.bucket, proto.properties) = (bucket.proto, properties.proto)
-        (proto.time, proto.author) = (time, author.proto)
-    }
-}
-
 extension Introduce: ProtobufConvertible {
     package init(proto: ProtoIntroduce) throws(ProtobufError) {
         try require(proto.hasStore, field: 2)

@@ -15,19 +15,6 @@ extension JoinRequest: ProtobufConvertible {
     }
 }
 
-extension StagedUpdate: ProtobufConvertible {
-    package init(proto: ProtoStagedUpdate) throws(ProtobufError) {
-        try require(proto.hasChange, field: 1)
-        try self.init(
-            change: StagedChange(proto: proto.change), isOver: proto.isOver, time: proto.time,
-            author: MemberNumber(proto: proto.author))
-    }
-
-    package func fill(_ proto: inout ProtoStagedUpdate) {
-        (proto.change, proto.isOver, proto.time, proto.author) = (change.proto, isOver, time, author.proto)
-    }
-}
-
 extension StagedChange: ProtobufConvertible {
     package init(proto: ProtoStagedChange) throws(ProtobufError) {
         self.init(node: proto.node)

@@ -124,9 +124,11 @@ import Testing
         for number in [4, 5] {
             let joining = StagedChange.Joining(
                 peer: Endpoint(host: "127.0.0.1", port: 7100 + number),
-                http: Endpoint(host: "127.0.0.1", port: 8100 + number))
-            stage(.stage(StagedChange(node: "n\(number)", joining: joining)), at: 1, cluster)
+                http: Endpoint(host: "127.0.0.1", port: 8100 + number), process: UInt64(number))
+            let request = JoinRequest(change: StagedChange(node: "n\(number)", joining: joining))
+            cluster.feed(.connection(.joinRequest(request), from: ConnectionToken(rawValue: 1)), to: MemberNumber(1))
         }
+        cluster.settle()
         cluster.feed(.recover(ReplyToken(rawValue: 902), lost: others), to: MemberNumber(1))
         cluster.settle()
         let layout = cluster[1].machine.layout

@@ -12,6 +12,8 @@ final class Staging: NodePart {
     let view: ClusterView
     private let log: ControlLog
     private var table = StagingTable()
+    /// The store has refused the latest state of the table.
+    private var isUnrecorded = false
 
     init(_ view: ClusterView, _ log: ControlLog) {
         self.view = view
@@ -21,26 +23,22 @@ final class Staging: NodePart {
     /// In order of the nodes' names.
     var changes: [StagedChange] { table.changes }
 
+    var updates: [StagedUpdate] { table.updates }
+
     func restore() { table = StagingTable(restoring: log.store.metadata(MetadataName.staging)) }
 
     func tellAll(to member: MemberNumber, _ effects: inout Effects) {
         for update in table.updates { effects.append(.send(.stagedUpdate(update), to: member)) }
     }
 
-    /// An operator's change is durable here, and on its way to all peers, before it is acknowledged.
-    func stage(_ change: StagingChange, for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
+    /// Applies an operator's change. False, and nothing has changed, if the store refuses it.
+    func stage(_ change: StagingChange, _ now: Now, _ effects: inout Effects) -> Bool {
         let updates =
             switch change {
-            case .stage(let change): [update(table.merged(with: change), isOver: false, now)]
-            case .clear(let node):
-                table.updates.filter { !$0.isOver && (node == nil || $0.change.node == node) }.map {
-                    update($0.change, isOver: true, now)
-                }
+            case .stage(let change): [update(change, .waiting, now)]
+            case .clear(let node): changes.filter { node == nil || $0.node == node }.map { update($0, .withdrawn, now) }
             }
-        guard updates.isEmpty || publish(updates, &effects) else {
-            return refuse(token, Failure(.readOnly, "the change could not be stored"), &effects)
-        }
-        log.whenDurable(.change(token))
+        return updates.isEmpty || publish(updates, &effects)
     }
 
     /// A process asks to join: that is staged once, and the process is told the layout. The newest request for a name or an address
@@ -54,17 +52,19 @@ final class Staging: NodePart {
             table.hasRoom(for: name), !table.hasHeard(joining, as: name)
         else { return }
         let outdated = table.changes.filter { $0.node != name && $0.joining?.peer == joining.peer }
-        let updates =
-            outdated.map { update($0, isOver: true, now) } + [
-                update(table.merged(with: request.change), isOver: false, now)
-            ]
+        let updates = outdated.map { update($0, .withdrawn, now) } + [update(request.change, .waiting, now)]
         if publish(updates, &effects) { effects.append(.note(.joinOffered(name, joining.peer))) }
     }
 
-    func receive(_ update: StagedUpdate, _ effects: inout Effects) {
-        guard table.take(update) else { return }
-        _ = table.end(doneIn: layout)
-        record(&effects)
+    /// Takes a peer's updates, and passes on those that are new. Returns whether the store has all that this node knows.
+    @discardableResult
+    func learn(_ updates: [StagedUpdate], from member: MemberNumber, _ effects: inout Effects) -> Bool {
+        for update in updates where table.take(update) {
+            isUnrecorded = true
+            view.passOn(.stagedUpdate(update), from: member, &effects)
+        }
+        if table.end(doneIn: layout) { isUnrecorded = true }
+        return !isUnrecorded || record(&effects)
     }
 
     /// What the new layout has brought about is over.
@@ -72,10 +72,10 @@ final class Staging: NodePart {
         if table.end(doneIn: layout) { record(&effects) }
     }
 
-    private func update(_ change: StagedChange, isOver: Bool, _ now: Now) -> StagedUpdate {
-        let seen = table[change.node].map { HybridTime(rawValue: $0.time) }
-        return StagedUpdate(
-            change: change, isOver: isOver, time: HybridTime.next(at: now.wall, after: seen).rawValue, author: me)
+    private func update(_ change: StagedChange, _ state: StagedUpdate.State, _ now: Now) -> StagedUpdate {
+        let seen = table.latestStamp(of: change.node).map { HybridTime(rawValue: $0.time) }
+        let stamp = SettingStamp(time: HybridTime.next(at: now.wall, after: seen).rawValue, author: me)
+        return StagedUpdate(change: change, state: state, stamp: stamp)
     }
 
     /// Takes, records and spreads this node's own updates. False, and nothing has changed, if the store refuses them.
@@ -87,14 +87,13 @@ final class Staging: NodePart {
             table = before
             return false
         }
-        for member in view.otherMembers where view.isConnected(member) {
-            for update in updates { effects.append(.send(.stagedUpdate(update), to: member)) }
-        }
+        for update in updates { view.passOn(.stagedUpdate(update), from: me, &effects) }
         return true
     }
 
     @discardableResult
     private func record(_ effects: inout Effects) -> Bool {
-        log.store.record([MetadataChange(name: MetadataName.staging, value: table.encoded())], &effects)
+        isUnrecorded = !log.store.record([MetadataChange(name: MetadataName.staging, value: table.encoded())], &effects)
+        return !isUnrecorded
     }
 }
