@@ -56,7 +56,8 @@ import Testing
                 try await SecuredNodes.running(in: scratch, folder: folder) { nodes in
                     let restore = try await nodes.run("backup restore .coterie/\(backup.path)")
                     try #require(restore.status == 0, "\(backup.path): \(restore.errors)")
-                    let reads = checks.reads.prefix(backup.sharedReads) + backup.reads
+                    let deadlines = checks.reads.filter { $0.headers?["X-Coterie-Expires"] != nil }
+                    let reads = checks.reads.prefix(backup.sharedReads) + backup.reads + deadlines
                     await expect(Array(reads), through: node, as: nodes.admin)
                     await expect(checks.logins ?? [], through: node)
                 }

@@ -259,8 +259,8 @@ def fill(binary: Path) -> dict[str, Any]:
         logins = add_users(binary)
         coterie("local up --detach")
         backups = back_up(coterie)
-        # A restore may move these deadlines by milliseconds, and a position belongs to its cluster.
         features.expect_deadlines(expiring)
+        # A position belongs to its cluster, so no backup shares this read.
         features.save_index_position(coterie)
         reuse_segments()
         retire_identities(old_context)
