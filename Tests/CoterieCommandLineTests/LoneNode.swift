@@ -27,7 +27,11 @@ struct LoneNode {
 
     static func with(_ settings: [String], _ body: (LoneNode) async throws -> Void) async throws {
         let base = try #require(PortCheck.freeBasePort(nodes: 1))
-        try await Scratch.withCluster(nodes: 1, base: base, ["--durability", "os"] + settings) {
+        // jemalloc returns freed pages only after ten seconds, and `memory` is to count what the node holds.
+        let environment = ["MALLOC_CONF": "dirty_decay_ms:0"]
+        try await Scratch.withCluster(
+            nodes: 1, base: base, ["--durability", "os"] + settings, environment: environment
+        ) {
             try await body(LoneNode(scratch: $0, base: base))
         }
     }

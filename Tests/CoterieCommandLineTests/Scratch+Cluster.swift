@@ -21,11 +21,13 @@ extension Scratch {
     /// The same with a cluster that serves.
     /// - Parameter base: `--base-port`; 0: any that are free.
     static func withCluster(
-        nodes: Int = 3, base: Int = 0, _ flags: [String] = [], _ body: (Scratch) async throws -> Void
+        nodes: Int = 3, base: Int = 0, _ flags: [String] = [], environment: [String: String] = [:],
+        _ body: (Scratch) async throws -> Void
     ) async throws {
         try await killingNodes { scratch in
             let up = try await Binary.run(
-                ["local", "up", "--nodes", "\(nodes)", "--base-port", "\(base)", "--detach"] + flags, in: scratch)
+                ["local", "up", "--nodes", "\(nodes)", "--base-port", "\(base)", "--detach"] + flags, in: scratch,
+                environment: environment)
             try #require(up.status == 0, "\(up.errors)")
             try await body(scratch)
         }
