@@ -150,6 +150,16 @@ extension Scratch {
             defer { kill(replica.process.processIdentifier, SIGKILL) }
             let refused = try await scratch.run("import --from redis://127.0.0.1:\(port + 1_000)", status: 1)
             #expect(refused.errors.contains("is a replica"))
+
+            try await scratch.run("credentials init creds --config .coterie/cluster.yaml --password-cost 4")
+            let (node, secured) = ("creds/nodes/n1/node", port + 1_100)
+            let flags =
+                "--tls-port \(secured) --tls-ca-cert-file creds/ca.pem --tls-cert-file \(node).pem --tls-key-file \(node).key"
+            let demanding = try await scratch.redis(port: 0, flags.split(separator: " ").map(String.init))
+            defer { kill(demanding.process.processIdentifier, SIGKILL) }
+            let line = "import --from rediss://127.0.0.1:\(secured) --from-ca creds/ca.pem"
+            #expect(try await scratch.run(line, status: 69).errors.contains("--from-cert"))
+            try await scratch.run("\(line) --from-cert \(node).pem --from-key \(node).key")
         }
     }
 

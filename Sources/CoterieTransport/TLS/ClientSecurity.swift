@@ -52,6 +52,25 @@ public struct ClientTLS: Sendable {
     }
 }
 
+extension ClientTLS {
+    /// The same for a server that demands a client certificate. Both files are PEM.
+    package func presenting(certificateFile: String, keyFile: String) throws(TLSFailure) -> ClientTLS {
+        var configuration = context.configuration
+        configuration.certificateChain = try TLSFailure.catching("\(certificateFile) is no readable PEM certificate") {
+            try NIOSSLCertificate.fromPEMFile(certificateFile).map { .certificate($0) }
+        }
+        configuration.privateKey = try TLSFailure.catching("\(keyFile) is no readable PEM key without a password") {
+            .privateKey(try NIOSSLPrivateKey(file: keyFile, format: .pem))
+        }
+        let context = try TLSFailure.catching("\(keyFile) is not the key of \(certificateFile)") {
+            try NIOSSLContext(configuration: configuration)
+        }
+        return ClientTLS(context: context)
+    }
+
+    private init(context: NIOSSLContext) { self.context = context }
+}
+
 /// What a client needs for a cluster that has credentials. The default has neither TLS nor a login.
 public struct ClientSecurity: Sendable {
     public var tls: ClientTLS?

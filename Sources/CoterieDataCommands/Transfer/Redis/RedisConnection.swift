@@ -103,12 +103,14 @@ struct RedisConnection {
     }
 
     private static func text(of error: any Error) -> String {
-        if let failure = TLSFailure(error) { return "\(failure); --from-ca names the authority to trust" }
+        if let failure = TLSFailure(error) {
+            return "\(failure); --from-ca names the authority to trust, and --from-cert a client certificate"
+        }
         return switch error {
         case is RedisReplyDecoder.NotRedis:
             "the answer is not in Redis' protocol; is the port right, or is it rediss://?"
         case is ReplyCollector.Silence: "no answer within 30 s"
-        default: "the connection was closed; if the server wants TLS, write rediss://"
+        default: "the connection was closed; if the server wants TLS, write rediss://, and perhaps give --from-cert"
         }
     }
 }

@@ -34,6 +34,14 @@ struct RedisOptions: ParsableArguments {
     var fromCa: String?
 
     @Option(
+        name: .long, help: ArgumentHelp("A client certificate, if it demands one.", valueName: "file"),
+        completion: .file())
+    var fromCert: String?
+
+    @Option(name: .long, help: ArgumentHelp("The private key of --from-cert.", valueName: "file"), completion: .file())
+    var fromKey: String?
+
+    @Option(
         name: .long,
         help: ArgumentHelp("The database to fill, 0 to 15; else that of the URL's number.", valueName: "number"))
     var toDatabase: Int?
@@ -42,9 +50,10 @@ struct RedisOptions: ParsableArguments {
         if let toDatabase, from == nil || !(0 ..< RedisDatabase.count).contains(toDatabase) {
             throw ValidationError("--to-database needs --from, and is 0 to \(RedisDatabase.count - 1).")
         }
-        if from == nil, fromPasswordFile != nil || fromCa != nil {
-            throw ValidationError("--from-password-file and --from-ca need --from.")
+        if from == nil, fromPasswordFile != nil || fromCa != nil || fromCert != nil {
+            throw ValidationError("--from-password-file, --from-ca and --from-cert need --from.")
         }
+        if (fromCert == nil) != (fromKey == nil) { throw ValidationError("Give --from-cert and --from-key together.") }
     }
 
     func server(environment: [String: String] = ProcessInfo.processInfo.environment) throws -> RedisServer {
@@ -55,8 +64,8 @@ struct RedisOptions: ParsableArguments {
         else {
             throw CommandFailure(.usage, "--from: write \(Self.form); percent-encode signs in the password")
         }
-        guard scheme == "rediss" || fromCa == nil else {
-            throw CommandFailure(.usage, "--from-ca is for TLS: begin --from with rediss://")
+        guard scheme == "rediss" || fromCa == nil && fromCert == nil else {
+            throw CommandFailure(.usage, "--from-ca and --from-cert are for TLS: begin --from with rediss://")
         }
         guard toDatabase == nil || url.path.count > 1 else {
             throw CommandFailure(.usage, "--to-database takes one database: end --from with its number, such as /0")
@@ -73,8 +82,12 @@ struct RedisOptions: ParsableArguments {
     }
 
     private func tls() throws(CommandFailure) -> ClientTLS {
-        do { return try ClientTLS(authorityFile: fromCa) } catch {
-            throw CommandFailure(.badData, "--from-ca: \(error)".printable)
+        do throws(TLSFailure) {
+            let tls = try ClientTLS(authorityFile: fromCa)
+            guard let fromCert, let fromKey else { return tls }
+            return try tls.presenting(certificateFile: fromCert, keyFile: fromKey)
+        } catch {
+            throw CommandFailure(.badData, "\(error)".printable)
         }
     }
 }
