@@ -112,7 +112,9 @@ final class SecureCluster {
         #expect(await #expect(throws: CoterieError.self) { try await carts.get("bob") }?.code == .forbidden)
         #expect(try await carts.keys().reduce(into: []) { $0.append($1) } == [ByteBuffer(string: "alice")])
         let shop = "--data . --ca creds/ca.pem --user shop --password-file shop.password"
-        for line in ["keys carts", "keys carts --index a_bin --term a", "get carts alice --type default"] {
+        for line in [
+            "keys carts", "export carts", "keys carts --index a_bin --term a", "get carts alice --type default",
+        ] {
             try await cluster.succeed("\(line) \(shop)")
         }
         try await cluster.succeed("user grant shop monitor --data . --node n1")

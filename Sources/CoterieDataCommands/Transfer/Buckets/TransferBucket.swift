@@ -39,16 +39,16 @@ struct TransferBucket: Sendable {
         ttl = options.ttl.take()
         self.options = options
         try await Self.probe(bucket, options)
-        guard let known = client.layout?.bucketType(named: type) else {
-            throw CoterieError(.unreachable, "no node has told the layout of the cluster")
+        guard let known = try await client.knownLayout().bucketType(named: type) else {
+            throw CoterieError(.unknownBucketType, "there is no bucket type \(type.quoted)")
         }
         kind = known.kind
     }
 
     private static func probe(_ bucket: Bucket, _ options: RequestOptions) async throws {
         do { _ = try await bucket.read("coterie", options: options) } catch {
-            // A collection in pages may happen to have this name.
-            if error.code != .unreadableContent { throw error }
+            // A collection in pages may happen to have this name, and the user may be limited to other keys.
+            if error.code != .unreadableContent, error.code != .forbidden { throw error }
         }
     }
 
