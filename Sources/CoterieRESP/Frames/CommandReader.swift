@@ -106,7 +106,9 @@ package struct CommandReader: Sendable {
     private mutating func pass(_ length: Int) {
         buffer.moveReaderIndex(forwardBy: length)
         // Nothing is held that is read: the channel uses its buffer again.
-        if buffer.readableBytes == 0 { buffer = ByteBuffer() }
+        if buffer.readableBytes == 0 { return buffer = ByteBuffer() }
+        // Only the unread bytes count as held, so a few of them must not keep a long command in memory.
+        if buffer.readerIndex > max(1 << 20, buffer.readableBytes) { buffer = buffer.detached }
     }
 
     private mutating func readLine() throws(ProtocolFault) -> ByteBuffer? {
