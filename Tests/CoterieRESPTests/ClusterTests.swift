@@ -69,6 +69,7 @@ import Testing
         start(2, 3)
         let (plain, own) = (try connect(), try connect())
         own.client.isClusterClient = true
+        #expect(try own.value(of: "INFO", "server").plainText.contains("redis_mode:cluster\r\n"))
         let names = (0 ..< 60).map { "k\($0)" }
         _ = try plain.say(names.map { "SET \($0) v\r\n" }.joined())
         let ranges = try plain.value(of: "CLUSTER", "SLOTS").items.map(\.items).filter {

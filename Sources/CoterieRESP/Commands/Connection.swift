@@ -31,8 +31,8 @@ extension Command {
 extension RESPClient {
     /// Clients switch features on it.
     static let redisVersion = "7.0.0"
-    /// What `HELLO` and `INFO` say. Clients that hear "cluster" refuse `SELECT` and commands across slots, and cluster clients do not ask.
-    static let redisMode = "standalone"
+    /// What `HELLO` and `INFO` say. Clients that hear "cluster" refuse `SELECT` and commands across slots, so only the port for cluster clients says it.
+    var redisMode: String { servesOwnSlots ? "cluster" : "standalone" }
 
     func hello(_ arguments: Arguments) throws(RESPError) -> Step {
         var chosen = version
@@ -69,7 +69,7 @@ extension RESPClient {
         return .answer(
             .map([
                 .string("server"), .string("redis"), .string("version"), .string(Self.redisVersion), .string("proto"),
-                .count(version.rawValue), .string("id"), .count(id), .string("mode"), .string(Self.redisMode),
+                .count(version.rawValue), .string("id"), .count(id), .string("mode"), .string(redisMode),
                 .string("role"), .string("master"), .string("modules"), .array([]),
             ]))
     }

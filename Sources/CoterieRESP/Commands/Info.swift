@@ -31,7 +31,7 @@ private struct Info {
     private var server: Fields {
         let (info, layout, uptime) = (client.node.info, client.node.layout, seconds(since: client.statistics.startedAt))
         return [
-            ("redis_version", RESPClient.redisVersion), ("redis_mode", RESPClient.redisMode),
+            ("redis_version", RESPClient.redisVersion), ("redis_mode", client.redisMode),
             ("os", ThisProcess.system),
             ("arch_bits", "\(Int.bitWidth)"), ("process_id", "\(ThisProcess.id)"), ("run_id", Self.runID),
             ("tcp_port", "\(client.port)"), ("uptime_in_seconds", "\(uptime)"),
