@@ -23,7 +23,7 @@ extension FakeNode {
         var terms = SpaceTerms(
             home: request.key, partition: layout.partition(for: request.key),
             occasion: Occasion(minter: first.replica, now: WallTime(milliseconds: state.clock)), within: limits)
-        terms.isClockAgreed = state.isClockAgreed
+        (terms.isClockAgreed, terms.round) = (state.isClockAgreed, state.round)
         let objects = isOrdered ? state.objects : [request.key: state.objects[request.key] ?? CausalObject()]
         let space = MemorySpace(
             objects, terms, isOrdered ? .all : .oneChange, first: first, areTogether: layout.areTogether)

@@ -22,6 +22,7 @@ package final class FakeNode: AdminGateway {
         /// Milliseconds; each write is a second and a quarter later than the one before it.
         package var clock: Int64 = 1_767_322_800_000
         package var reachable = 3
+        package var round: UInt64 = 0
         /// Of the last ordered command.
         package var position: UInt64 = 0
         /// Answered instead of the next request's own result.

@@ -1,11 +1,15 @@
 // A transaction is one ordered request, or none.
 
 import CoterieFakeNode
+import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 import NIOCore
+import NIOEmbedded
 import Synchronization
 import Testing
+
+@testable import CoterieRESP
 
 @Suite struct TransactionTests {
     private static let crossSlot = "-CROSSSLOT Keys in request don't hash to the same slot"
@@ -77,6 +81,24 @@ import Testing
         #expect(try client.say("MULTI\r\nINCR n\r\nEXEC\r\n").hasSuffix(isApplied ? "*1\r\n:1\r\n" : "*-1\r\n"))
         // Either way nothing is watched afterwards.
         #expect(try client.say("MULTI\r\nINCR n\r\nEXEC\r\n").hasSuffix(isApplied ? ":2\r\n" : ":1\r\n"))
+    }
+
+    @Test(arguments: [nil, 3, 100]) func anAbsentKeyCanBeWatchedForTenMinutes(writtenInRound: UInt64?) throws {
+        let client = try Conversation()
+        let (fake, key) = (client.node.fake, Database.all[0].key(ByteBuffer(string: "k")))
+        #expect(try client.say("WATCH k\r\n") == "+OK\r\n")
+        for round in 1 ... 120 as ClosedRange<UInt64> {
+            if round == writtenInRound { _ = try Conversation(ScriptedGateway(fake)).say("SET k 1\r\nDEL k\r\n") }
+            fake.state.withLock {
+                $0.round = round
+                // The tombstone is collected.
+                if let writtenInRound, round == writtenInRound + 5 { $0.objects[key] = nil }
+            }
+            client.channel.embeddedEventLoop.advanceTime(by: .seconds(5))
+            #expect(try client.heard() == "")
+        }
+        let reply = try client.say("MULTI\r\nSET k 2\r\nEXEC\r\n")
+        #expect(reply.hasSuffix(writtenInRound == nil ? "*1\r\n+OK\r\n" : "*-1\r\n"))
     }
 
     @Test func aWatchThatHasFailedAbortsThePipelinedTransaction() throws {

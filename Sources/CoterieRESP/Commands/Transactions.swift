@@ -70,6 +70,7 @@ extension RESPClient {
                 self.transaction.bytes += version.readableBytes
             }
             self.transaction.hasFailedWatch = hadFailed
+            self.renewWatches()
             return .answer(.ok)
         }
     }

@@ -41,6 +41,8 @@ final class RESPClient: @unchecked Sendable {
     var copyWait: CopyWait?
     /// False while `EXEC` performs the commands that are about no key: each must answer at once.
     var mayWait = true
+    /// Nil unless a renewal of watched keys is scheduled or under way.
+    var renewsWatchesUntil: NIODeadline?
     /// For `CLIENT LIST`.
     var lastCommand = ""
     /// The client has connected to the address that `CLUSTER` names.

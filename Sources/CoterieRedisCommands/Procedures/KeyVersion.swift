@@ -8,7 +8,7 @@ import NIOCore
 
 /// The state of a key, without its value.
 struct KeyVersion: Canonical {
-    private var isThere: Bool
+    fileprivate var isThere: Bool
     /// Of the key's object, and of its root page, which every change of an element rewrites. Each is an object without siblings.
     private var contexts: [CausalObject]
     private var round: UInt64
@@ -47,5 +47,12 @@ struct KeyVersion: Canonical {
             contexts.append(object)
         }
         round = try UInt64(from: &reader)
+    }
+}
+
+extension RedisProcedure {
+    /// Whether an answer of `.versions` is that of an absent key.
+    package static func isAbsent(inVersion version: ByteBuffer) -> Bool {
+        (try? KeyVersion(decoding: version, as: "a version"))?.isThere == false
     }
 }
