@@ -71,6 +71,7 @@ package final class ControlMachine: NodePart {
             rounds.tick(now, &effects)
             relocation.tick(now, &effects)
             properties.resetDroppedTypes(&effects)
+            if let round = properties.lapseFeeds(&effects) { rounds.want(round, &effects) }
             if let round = droppedTypes.tick(now) { rounds.want(round, &effects) }
             succession.tick(now, &effects)
             recovery.tick(now, &effects)

@@ -29,7 +29,7 @@ package enum FeedInput {
 package enum FeedEvent {
     case toItself(Message)
     case answerOwed(by: MemberNumber)
-    /// The bucket's feed is to be switched on. The poll comes back afterwards.
+    /// The bucket's feed is to be switched on, or kept on for longer. The poll comes back afterwards.
     case feedWanted(ClientRequest, PollTarget, timeLeft: TimeSpan?)
 }
 

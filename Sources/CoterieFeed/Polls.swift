@@ -53,16 +53,17 @@ final class Polls: NodePart {
 
     // MARK: Admission
 
-    /// Whether the request is the bucket's first poll, and must be given again when the feed is on.
+    /// Whether the request is the bucket's first poll, or finds its feed about to lapse. It must be given again when that is mended.
     func switchesFeedOn(_ request: ClientRequest) -> Bool {
-        guard view.properties.feed(of: request.key.prefixes.bucket) == nil,
+        let feed = view.properties.feed(of: request.key.prefixes.bucket)
+        guard feed?.lapsesTooSoon(in: view.rounds.current) ?? true,
             (try? type(of: request.key, isWrite: request.operation.isWrite)) != nil, knowsProperties
         else { return false }
-        if case .cursor? = request.options.poll.map(FeedStart.init(encoded:)) { return false }
+        if feed == nil, case .cursor? = request.options.poll.map(FeedStart.init(encoded:)) { return false }
         return true
     }
 
-    /// Members tell all properties when they connect. A node that has missed them would replace them with its own.
+    /// Members tell all properties when they connect. A node that has missed them would serve a feed that an operator has switched off.
     private var knowsProperties: Bool {
         let heard = view.otherMembers.count { view.isWell($0) && view.rounds.heard[$0] != nil }
         return view.knowsRound && replica.service == .serving && (heard + 1) * 2 > view.otherMembers.count + 1

@@ -54,6 +54,7 @@ extension BucketProperties: ProtobufConvertible {
                 ? FeedRetention(TimeSpan(nanoseconds: Int64(clamping: more.feedNanoseconds))) : nil)
         feed?.rounds = more.feedRounds
         feed?.firstRound = more.feedFirstRound
+        feed?.lastRound = more.feedLastRound
         for (bit, quorum) in Self.quorums.enumerated() where more.localQuorums >> bit & 1 == 1 {
             self[keyPath: quorum] = .localQuorum
         }
@@ -84,7 +85,7 @@ extension BucketProperties: ProtobufConvertible {
         if let ttl { more.ttlNanoseconds = ttl.code }
         if let feed {
             more.feedNanoseconds = UInt64(clamping: feed.span.nanoseconds)
-            (more.feedRounds, more.feedFirstRound) = (feed.rounds, feed.firstRound)
+            (more.feedRounds, more.feedFirstRound, more.feedLastRound) = (feed.rounds, feed.firstRound, feed.lastRound)
         }
         bytes.writeMessage(more)
         proto.more = bytes.proto

@@ -72,6 +72,28 @@ extension TestCluster {
         return cluster
     }
 
+    @Test(arguments: [false, true]) func onlyAWatchersFeedLapsesAndOnlyAnHourAfterItsLastPoll(isSet: Bool) throws {
+        var settings = ReplicationSettings()
+        (settings.roundInterval, settings.exchangeInterval, settings.scrubInterval) = (.seconds(60), .seconds(5), .zero)
+        let cluster = try TestCluster(settings: settings)
+        let bucket = key("").prefixes.bucket
+        func feeds() -> Set<String?> {
+            Set((1 ... 3).map { cluster[$0].machine.overriddenProperties(bucket: bucket).feed?.description })
+        }
+        if isSet {
+            let change = PropertiesChange(bucket: bucket, patch: .init([.feed], of: BucketProperties(feed: .standard)))
+            cluster.feed(.setProperties(cluster.newToken(), change), to: MemberNumber(1))
+        }
+        cluster.pass(.seconds(20))
+        let watcher = try Watcher(cluster)
+        for node in [2, 3] {
+            cluster.pass(.seconds(59 * 60))
+            #expect(try feeds() == ["1h"] && watcher.changes(through: node) == [])
+        }
+        cluster.pass(.seconds(100 * 60))
+        #expect(feeds() == [isSet ? "1h" : nil])
+    }
+
     @Test func putsDeletesAndExpiriesAreReportedOnceThroughAnyNode() throws {
         let cluster = try cluster(nodes: 5)
         #expect(cluster.call(1, put("earlier", "v") { $0.w = .all }).isStored)

@@ -64,10 +64,13 @@ extension TestCluster {
     }
 
     @Test(arguments: [nil, FeedRetention.off])
-    func aFirstWatcherAtAMemberThatIsCutOffRevertsNothing(feed: FeedRetention?) throws {
+    func aFirstWatcherAtAMemberThatHasMissedAChangeRevertsNothing(feed: FeedRetention?) throws {
         let cluster = try TestCluster()
         _ = cluster.set(.ttl, withTTL, at: 1)
-        for other in [1, 2] { cluster.cut(other, 3) }
+        cluster.pass(.seconds(2))
+        cluster.onSend = { message, _, to in
+            to != MemberNumber(3) || message.kind != .properties && message.kind != .settingsExchange
+        }
         #expect(cluster.set(.ttl, BucketProperties(), at: 1)?.isStored == true)
         if let feed { _ = cluster.set(.feed, BucketProperties(feed: feed), at: 1) }
         cluster.pass(.seconds(1))
@@ -75,6 +78,8 @@ extension TestCluster {
             3, ClientRequest(polling: ObjectKey(in: bucket, key: ByteBuffer()), from: .snapshot, timeout: .seconds(1)))
         cluster.settle()
         #expect(cluster.overrides[2].feed?.isOn == true)
+        cluster.onSend = nil
+        cluster.cut(1, 3)
         cluster.heal()
         #expect(cluster.overrides.allSatisfy { $0.ttl == nil && $0.feed?.isOn == (feed == nil) })
     }

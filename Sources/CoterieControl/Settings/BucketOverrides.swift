@@ -15,7 +15,7 @@ final class BucketOverrides: NodePart {
     /// The store has refused the latest state of the table.
     private var isUnrecorded = false
 
-    /// A change that a node makes by itself comes one step after what it has seen, and an operator's change at least so many.
+    /// A change that a node makes by itself comes a step or two after what it has seen, and an operator's change at least so many.
     /// So the operator wins against all such changes that are concurrent.
     private static let operatorsLead: UInt64 = 1 << 16
 
@@ -43,12 +43,26 @@ final class BucketOverrides: NodePart {
         return publish(patch, of: change.bucket, at: HybridTime.next(at: now.wall, after: seen).rawValue, &effects)
     }
 
-    /// A bucket has its first watcher.
+    /// A watcher needs the bucket's feed switched on, or kept on for longer. That wins against a concurrent lapse.
     func switchFeedOn(of bucket: ByteBuffer, _ effects: inout Effects) {
-        guard view.properties.feed(of: bucket) == nil else { return }
+        guard view.properties.feed(of: bucket)?.lapsesTooSoon(in: view.rounds.current) ?? true else { return }
+        setFeed(.lapsing, of: bucket, steps: 2, &effects)
+    }
+
+    /// Removes the feeds that nobody has watched for their retention. Returns the round in which the next one lapses.
+    func lapseFeeds(_ effects: inout Effects) -> UInt64? {
+        let lapsing = view.properties.lapsingFeeds
+        for (bucket, lastRound) in lapsing where lastRound < view.rounds.current {
+            setFeed(nil, of: bucket, steps: 1, &effects)
+        }
+        // Without an interval, rounds would follow each other at full speed.
+        return settings.roundInterval > .zero ? lapsing.map { $0.lastRound + 1 }.min() : nil
+    }
+
+    private func setFeed(_ feed: FeedRetention?, of bucket: ByteBuffer, steps: UInt64, _ effects: inout Effects) {
         let seen = view.properties.updates(of: bucket).first { $0.patch.names.contains(.feed) }?.stamp.time ?? 0
-        let patch = PropertiesPatch([.feed], of: BucketProperties(feed: .standard))
-        if publish(patch, of: bucket, at: seen &+ 1, &effects) { log.store.whenDurable(nil) }
+        let patch = PropertiesPatch([.feed], of: BucketProperties(feed: feed))
+        if publish(patch, of: bucket, at: seen &+ steps, &effects) { log.store.whenDurable(nil) }
     }
 
     /// A type that is created again begins without the overrides of the dropped one. Every member makes the same updates, so none is sent.

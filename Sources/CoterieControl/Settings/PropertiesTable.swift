@@ -51,6 +51,14 @@ package struct PropertiesTable {
         return latest
     }
 
+    /// The feeds that watchers have switched on, in order of their buckets.
+    var lapsingFeeds: [(bucket: ByteBuffer, lastRound: UInt64)] {
+        let lapsing = byBucket.compactMap { bucket, properties in
+            properties.feed.flatMap { $0.lastRound == 0 ? nil : (bucket: bucket, lastRound: $0.lastRound) }
+        }
+        return lapsing.sorted { $0.bucket.isOrderedBefore($1.bucket) }
+    }
+
     private var buckets: [ByteBuffer] { byBucket.keys.sorted { $0.isOrderedBefore($1) } }
 
     /// Takes the properties of which the update is the latest, and returns whether there were any.

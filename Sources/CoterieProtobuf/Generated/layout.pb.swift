@@ -456,6 +456,9 @@ package nonisolated struct ProtoMoreProperties: Sendable {
 
   package var feedFirstRound: UInt64 = 0
 
+  /// 0: the feed does not lapse
+  package var feedLastRound: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -842,7 +845,7 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoMoreProperties: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MoreProperties"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}local_quorums\0\u{3}ttl_nanoseconds\0\u{3}feed_nanoseconds\0\u{3}feed_rounds\0\u{3}feed_first_round\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}local_quorums\0\u{3}ttl_nanoseconds\0\u{3}feed_nanoseconds\0\u{3}feed_rounds\0\u{3}feed_first_round\0\u{3}feed_last_round\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -855,6 +858,7 @@ nonisolated extension ProtoMoreProperties: SwiftProtobuf.Message, SwiftProtobuf.
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self._feedNanoseconds) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.feedRounds) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.feedFirstRound) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.feedLastRound) }()
       default: break
       }
     }
@@ -880,6 +884,9 @@ nonisolated extension ProtoMoreProperties: SwiftProtobuf.Message, SwiftProtobuf.
     if self.feedFirstRound != 0 {
       try visitor.visitSingularUInt64Field(value: self.feedFirstRound, fieldNumber: 5)
     }
+    if self.feedLastRound != 0 {
+      try visitor.visitSingularUInt64Field(value: self.feedLastRound, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -889,6 +896,7 @@ nonisolated extension ProtoMoreProperties: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._feedNanoseconds != rhs._feedNanoseconds {return false}
     if lhs.feedRounds != rhs.feedRounds {return false}
     if lhs.feedFirstRound != rhs.feedFirstRound {return false}
+    if lhs.feedLastRound != rhs.feedLastRound {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -669,7 +669,7 @@ nonisolated struct ProtoRequestOptions: @unchecked Sendable {
   /// Clears the value of `poll`. Subsequent reads from it will return its default value.
   mutating func clearPoll() {_uniqueStorage()._poll = nil}
 
-  /// 0: never
+  /// 0: never; with the top bit, a deadline in milliseconds since 1970
   var ttlNanoseconds: UInt64 {
     get {_storage._ttlNanoseconds ?? 0}
     set {_uniqueStorage()._ttlNanoseconds = newValue}
