@@ -19,8 +19,8 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     case otherCluster(directory: String, difference: String)
     /// The data directory belongs to another member of this cluster.
     case otherMember(directory: String, owner: String, name: String)
-    /// A newer release has written the data directory. `format` is nil if the directory's file has no number.
-    case unknownFormat(directory: String, format: Int?)
+    /// A newer release has written the data directory.
+    case unknownFormat(directory: String, format: Int)
     /// The cluster goes on without this node.
     case left(name: String, epoch: Epoch, directory: String)
     /// The cluster has another node of that name.
@@ -55,9 +55,8 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
             "\(directory) holds the data of \(owner), not of \(name). Start \(name) on its own data directory, or on an "
                 + "empty one to have it rebuilt from the other nodes"
         case .unknownFormat(let directory, let format):
-            (format.map { "\(directory) has the format \($0)" }
-                ?? "\(directory)/\(DirectoryFormat.fileName) names no known format")
-                + ", and this program reads formats up to \(DirectoryFormat.current). Nothing was changed: start the newer "
+            "\(directory) has the format \(format), and this program reads formats up to \(DirectoryFormat.current). "
+                + "Nothing was changed: start the newer "
                 + "coterie that wrote the directory, or restore a copy from before the upgrade"
         case .left(let name, let epoch, let directory):
             "\(name) has left the cluster: layout \(epoch.rawValue) does not name it. To take it in again as a new member, "

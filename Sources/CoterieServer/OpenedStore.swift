@@ -40,7 +40,7 @@ struct OpenedStore {
             (engine, log) = (MemoryEngine(), nil)
             isDoubtful = false
         case .log:
-            try DirectoryFormat.record(in: settings.dataDirectory, logger: logger)
+            try DirectoryFormat.record(in: settings.dataDirectory)
             let log: LogEngine
             do throws(StorageOpenError) {
                 log = try LogEngine.open(

@@ -40,13 +40,17 @@ import Testing
         let member = "{name: n1, number: 1, peer: \"127.0.0.1:\(base + 1)\", http: \"127.0.0.1:\(base + 1_001)\"}"
         try scratch.write("cluster: {name: one, partitions: 4, replicas: 1, nodes: [\(member)]}\n", to: "cluster.yaml")
         let serve = ["serve", "--config", "cluster.yaml", "--node", "n1", "--data", "n1"]
-        let node = try Binary.start(serve, in: scratch)
-        let isNamed = await eventually { scratch.read("n1/format") == "1\n" }
-        kill(node.process.processIdentifier, SIGKILL)
-        _ = await node.end()
-        try #require(isNamed)
+        // A new directory, and then one whose file has a flipped bit.
+        for damaged in [nil, "3\n2\n"] {
+            if let damaged { try scratch.write(damaged, to: "n1/format") }
+            let node = try Binary.start(serve, in: scratch)
+            let isNamed = await eventually { scratch.read("n1/format") == "2\n2\n" }
+            kill(node.process.processIdentifier, SIGKILL)
+            _ = await node.end()
+            try #require(isNamed)
+        }
 
-        try scratch.write("2\n", to: "n1/format")
+        try scratch.write("3\n3\n", to: "n1/format")
         func files() throws -> [String: Data?] {
             let names = try FileManager.default.contentsOfDirectory(atPath: scratch.path + "/n1")
             return Dictionary(
@@ -56,7 +60,7 @@ import Testing
         }
         let before = try files()
         let refused = try await Binary.run(serve, in: scratch)
-        #expect(refused.status == 78 && refused.errors.contains("has the format 2"))
+        #expect(refused.status == 78 && refused.errors.contains("has the format 3"))
         #expect(try files() == before)
         #expect(try await Binary.run(["backup", "verify", "s3://host/monday"], in: scratch).status == 64)
     }
