@@ -114,7 +114,7 @@ public final class CoterieNode: Sendable {
             limits: settings.limits, types: settings.types,
             storeIsDoubtful: store.isDoubtful || settings.isRestored,
             clocks: store.knowledge, phase: phase,
-            linger: settings.transport.patience, addresses: member.addresses)
+            linger: settings.transport.patience, addresses: settings.mayMove ? member.addresses : nil)
         configuration.scripts = LuaEngine(limits: settings.resp.scripts)
         configuration.pace = LoopPace(limit: settings.resp.scripts.time, on: eventLoop)
         let machine = NodeMachine(configuration, engine: store.engine)
@@ -139,6 +139,8 @@ public final class CoterieNode: Sendable {
             commitDelay: settings.replication.durability == .fsync ? settings.commitDelay : .zero,
             spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
         core.whenDismissed = { [self] in Task { await self.stop() } }
+        // A copy from before a move starts at the former addresses, and learns of the move only from the others.
+        if !settings.mayMove { core.whenPlacedElsewhere = core.whenDismissed }
         network.gate = NativeGate(
             node: DirectGateway(core, settings: settings), control: security.control, network: network)
         let listeners = BinaryListeners(core: core, settings: settings, control: security.control, logger: logger)
@@ -149,6 +151,15 @@ public final class CoterieNode: Sendable {
             throw error
         }
         await shutDown(core, network, listeners, lanes, group)
+        try checkAddresses(of: member, in: core.layout)
+    }
+
+    /// Throws if the layout has the member elsewhere, unless the operator has asked for a move.
+    private func checkAddresses(of member: Member, in layout: Layout) throws(NodeStartError) {
+        guard !settings.mayMove, let known = layout.member(member.number), known.addresses != member.addresses else {
+            return
+        }
+        throw .otherAddresses(name: member.name, known: known.addresses, given: member.addresses)
     }
 
     private func listening(at address: Endpoint) -> Endpoint {
@@ -178,6 +189,7 @@ public final class CoterieNode: Sendable {
             if let objection = StagedChange(joining: member).objection {
                 throw NodeStartError.configuration("\(objection)")
             }
+            try checkAddresses(of: member, in: layout)
             logger.notice(
                 "this node has moved, and asks the others to change the layout",
                 metadata: ["from": "\(known.addresses)", "to": "\(member.addresses)"])
@@ -236,9 +248,9 @@ public final class CoterieNode: Sendable {
         try await listeners.open(host: host)
         let layouts = LayoutAnnouncer(network)
         let addresses = AddressAnnouncer(network, of: member, seeds: settings.joining?.seeds ?? [])
-        network.eventLoop.execute {
+        network.eventLoop.execute { [mayMove = settings.mayMove] in
             layouts.begin()
-            addresses.begin()
+            if mayMove { addresses.begin() }
         }
         defer {
             network.eventLoop.execute {

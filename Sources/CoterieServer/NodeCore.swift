@@ -78,6 +78,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var whenStopped: (@Sendable () -> Void)?
     /// Called once the layout does not name this node any more.
     var whenDismissed: (@Sendable () -> Void)?
+    /// Called once the node adopts a layout that has it at other addresses than those where it listens.
+    var whenPlacedElsewhere: (@Sendable () -> Void)?
     /// The layout that the machine acts on, for whoever asks from another thread.
     private let currentLayout: Mutex<Layout>
     private(set) var transitions = TransitionMeter()
@@ -518,6 +520,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             currentLayout.withLock { $0 = layout }
             network.updateLayout(layout)
             measure(layout)
+            if layout.member(member.number)?.addresses != member.addresses { whenPlacedElsewhere.take()?() }
         case .stopped:
             whenStopped?()
             whenStopped = nil

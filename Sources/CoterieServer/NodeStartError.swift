@@ -25,6 +25,8 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     case left(name: String, epoch: Epoch, directory: String)
     /// The cluster has another node of that name.
     case nameTaken(name: String, at: Endpoint)
+    /// The layout has this member at other addresses, and no move was asked for.
+    case otherAddresses(name: String, known: Member.Addresses, given: Member.Addresses)
     /// Neither the configuration nor the data directory makes this node a member, and it is told nobody to ask.
     case notAdmitted(name: String, directory: String)
     /// The node would listen on a network without credentials.
@@ -62,8 +64,14 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
             "\(name) has left the cluster: layout \(epoch.rawValue) does not name it. To take it in again as a new member, "
                 + "start it with --join and another data directory than \(directory)"
         case .nameTaken(let name, let endpoint):
-            "the cluster has a node '\(name)' already, at \(endpoint): to move it, start it on its own data directory; "
+            "the cluster has a node '\(name)' already, at \(endpoint): to move it, start it on its own data directory with --move; "
                 + "to rebuild it, start it at that address; or give this one another name. If that one is gone for ever, coterie cluster leave \(name) --lost and commit free its name"
+        case .otherAddresses(let name, let known, let given):
+            """
+            the cluster has \(name) at \(known), and this process was started at \(given).
+            To move \(name) there, add --move to this start. Otherwise correct --peer and --http, or its entry in the cluster file.
+            Do not add --move on a copy of a data directory: the copy would take the place of \(name) in the live cluster.
+            """
         case .notAdmitted(let name, let directory):
             "\(directory) does not show that \(name) was taken into a cluster: start it with --join, --peer and --http"
         case .exposed(let name, let host):
@@ -91,7 +99,7 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     public var exitStatus: ExitStatus {
         switch self {
         case .unknownNode, .layout, .configuration, .unknownType, .otherCluster, .nameTaken: .badConfiguration
-        case .notAdmitted, .otherMember, .exposed, .credentials, .unknownFormat: .badConfiguration
+        case .notAdmitted, .otherMember, .exposed, .credentials, .unknownFormat, .otherAddresses: .badConfiguration
         case .left: .noMember
         case .cannotCreate: .cannotCreate
         case .locked: .locked

@@ -70,8 +70,8 @@ final class ServedCluster {
     }
 
     /// Returns when all founders serve.
-    func start() async throws {
-        for name in ["n1", "n2", "n3"] where nodes[name]?.process.isRunning != true { try serve(name) }
+    func start(_ flags: String = "--config cluster.yaml") async throws {
+        for name in ["n1", "n2", "n3"] where nodes[name]?.process.isRunning != true { try serve(name, flags) }
         for name in ["n1", "n2", "n3"] { try await awaitLog("msg=serving", of: name) }
     }
 

@@ -20,6 +20,8 @@ package struct LocalCluster: Sendable {
     package let file: ClusterFile
     /// The program that nodes are started with.
     package var executable = Bundle.main.executablePath ?? CommandLine.arguments[0]
+    /// Whether nodes move to the addresses in `file`, where the layout has others.
+    private var mayMove = false
 
     package init(directory: LocalDirectory, file: ClusterFile) {
         self.directory = directory
@@ -32,6 +34,13 @@ package struct LocalCluster: Sendable {
     }
 
     package var members: [Member] { file.nodes }
+
+    /// The same cluster, whose nodes are started with these options.
+    func moving(_ options: MovingOptions) -> Self {
+        var cluster = self
+        cluster.mayMove = options.move
+        return cluster
+    }
 
     /// The member called so; fails with the names there are.
     package func member(named name: String) throws -> Member {
@@ -100,7 +109,7 @@ package struct LocalCluster: Sendable {
                 "serve", "--config", directory.clusterFile, "--node", member.name, "--data",
                 directory.data(member.name), "--riak-port", "\(Self.riakPort(beside: member.peer))", "--resp-port",
                 "\(Self.respPort(beside: member.peer))", "--http-cart-page",
-            ],
+            ] + (mayMove ? [MovingOptions.flag] : []),
             environment: Self.withoutSettings, log: directory.log(member.name))
         let pid: Int32
         do {

@@ -103,6 +103,8 @@ struct LocalStartCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Delete the node's data first, as if its disk had been lost.")
     var wipe = false
 
+    @OptionGroup var moving: MovingOptions
+
     func run() async throws {
         let (cluster, members) = try options.find()
         for member in members {
@@ -114,7 +116,7 @@ struct LocalStartCommand: AsyncParsableCommand {
         let signals = SignalWatch()
         do {
             try await signals.interrupting {
-                let startup = LocalStartup(cluster: cluster, output: .standard)
+                let startup = LocalStartup(cluster: cluster.moving(moving), output: .standard)
                 try await startup.start(members)
             }
         } catch is Interrupted {

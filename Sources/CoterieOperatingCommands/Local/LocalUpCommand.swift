@@ -26,6 +26,7 @@ struct LocalUpCommand: AsyncParsableCommand {
 
     @OptionGroup var local: LocalOptions
     @OptionGroup var plan: LocalPlanOptions
+    @OptionGroup var moving: MovingOptions
 
     @Flag(name: .shortAndLong, help: "Leave the nodes running in the background (coterie local down stops them).")
     var detach = false
@@ -56,7 +57,7 @@ struct LocalUpCommand: AsyncParsableCommand {
         let signals = SignalWatch()
         do {
             try await signals.interrupting {
-                try await LocalStartup(cluster: cluster, output: output).start(cluster.members)
+                try await LocalStartup(cluster: cluster.moving(moving), output: output).start(cluster.members)
             }
         } catch {
             // A cluster that never was up leaves no definition behind that the next try would have to agree with.
@@ -81,7 +82,7 @@ struct LocalUpCommand: AsyncParsableCommand {
 
     private static let ownFlags = [
         "--nodes", "--base-port", "--replicas", "--partitions", "--name", "--host", "--default-type", "--detach",
-        "--data",
+        "--data", MovingOptions.flag,
     ]
 
     private func settings() throws -> [SettingAssignment] {

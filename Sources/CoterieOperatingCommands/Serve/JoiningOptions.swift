@@ -15,10 +15,10 @@ struct JoiningOptions: ParsableArguments {
     var join: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("Where it listens for peers; a member moves there.", valueName: "host:port"))
+        name: .long, help: ArgumentHelp("Where it listens for peers.", valueName: "host:port"))
     var peer: String?
 
-    @Option(name: .long, help: ArgumentHelp("Where it listens for HTTP; a member moves there.", valueName: "host:port"))
+    @Option(name: .long, help: ArgumentHelp("Where it listens for HTTP.", valueName: "host:port"))
     var http: String?
 
     @Option(name: .long, help: "With --join: its zone.")

@@ -17,7 +17,7 @@ struct ServeCommand: AsyncParsableCommand {
             The cluster's definition comes from a YAML file, the same for every node. Every setting can be given in \
             that file, as an environment variable COTERIE_…, or as a flag; flags are the strongest. SIGTERM or Ctrl-C \
             stops the node gracefully: requests in flight are finished. A second signal stops it immediately. \
-            SIGHUP reloads the log level and the certificate. A member that is started at new addresses moves there.
+            SIGHUP reloads the log level and the certificate. A member starts at new addresses only with --move.
 
             Examples:
               coterie serve --config cluster.yaml --node n1 --data /var/lib/coterie
@@ -42,6 +42,7 @@ struct ServeCommand: AsyncParsableCommand {
     var data: String?
 
     @OptionGroup var joining: JoiningOptions
+    @OptionGroup var moving: MovingOptions
 
     @Flag(name: .long, help: "The data directory is a backup: rebuild it from the other nodes before serving from it.")
     var restored = false
@@ -76,6 +77,7 @@ struct ServeCommand: AsyncParsableCommand {
         }
         var settings = loaded.settings
         settings.isRestored = restored
+        settings.mayMove = moving.move
         let handler = LineLogHandler(level: settings.logLevel, format: settings.logFormat)
         var logger = Logger(label: "coterie") { _ in handler }
         logger[metadataKey: "node"] = "\(settings.node)"
@@ -123,7 +125,8 @@ struct ServeCommand: AsyncParsableCommand {
             }
             flags += try NodeSettings.assignments(
                 inFlags: settingFlags,
-                beside: ["--config", "--help-settings", "--show-settings", "--restored"] + JoiningOptions.flags)
+                beside: ["--config", "--help-settings", "--show-settings", "--restored", MovingOptions.flag]
+                    + JoiningOptions.flags)
             let seeds = try joining.seeds()
             var file: ClusterFile
             if let path = config ?? environment["COTERIE_CONFIG"], !path.isEmpty {

@@ -29,10 +29,12 @@ public struct NodeSettings: Sendable {
     public var cluster: ClusterDefinition
     /// Set for a node that is none of the cluster's creation.
     public var joining: Joining?
-    /// Where this node listens for peers and for HTTP, whatever `cluster`, `joining` and its store say. A member that is started
-    /// at other addresses than the layout's has the layout changed.
+    /// Where this node listens for peers and for HTTP, whatever `cluster`, `joining` and its store say. See `mayMove`.
     public var peerAddress: Endpoint?
     public var httpAddress: Endpoint?
+    /// Whether a member that listens at other addresses than the layout's has the layout changed. Otherwise it does not run there,
+    /// since its data directory may be a copy.
+    public var mayMove = false
     /// The ports that were not set, and that a node which joins takes from the cluster.
     var inheritsPort = (resp: false, riak: false)
     public var limits = Limits()
