@@ -55,7 +55,7 @@ struct BatchBuilder {
             }
             let (result, change) = perform(command, over: before, now, &effects)
             if case .other(let other) = change { return OrderedOutcome(other) }
-            let reply = reply(result, written: change.run)
+            let reply = reply(result, written: change.run, now)
             var memo = OrderedDraft.unchanged
             if let (id, ledger) = remembering {
                 let record = OperationLedger.Record(
@@ -87,16 +87,16 @@ struct BatchBuilder {
             let result: ClientResult =
                 command.request.operation.isWrite
                 ? .stored(context: VersionVector(), object: nil) : .object(CausalObject())
-            let receipt = reply(result, written: written.map { DotRun($0) }).receipt
+            let receipt = reply(result, written: written.map { DotRun($0) }, now).receipt
             (position, answerBytes) = (receipt.position ?? position, answerBytes + answer.readableBytes)
             return .answered(ClientReply(result: result, receipt: receipt, answer: answer), object: CausalObject())
         }
     }
 
-    private func reply(_ result: ClientResult, written: DotRun?) -> ClientReply {
+    private func reply(_ result: ClientResult, written: DotRun?, _ now: Now) -> ClientReply {
         let receipt = Receipt(
             coordinator: context.me, epoch: context.layout.epoch, written: written?.last,
-            position: position + (written == nil ? 0 : 1))
+            position: written == nil ? position : context.positions.position(after: position, at: now.wall))
         return ClientReply(result: result, receipt: receipt)
     }
 

@@ -32,6 +32,7 @@ final class GroupContext: NodePart {
     let view: ClusterView
     let replica: Replica
     let events: EventQueue<OrderingEvent>
+    let positions: PositionRule
     private let outbox: StepOutbox
     var inbox: Deque<GroupTask> = []
     private var pinned = KeyList()
@@ -45,8 +46,9 @@ final class GroupContext: NodePart {
 
     init(
         _ group: Group, _ view: ClusterView, _ replica: Replica, _ events: EventQueue<OrderingEvent>,
-        _ outbox: StepOutbox
+        _ outbox: StepOutbox, _ positions: PositionRule
     ) {
+        self.positions = positions
         (self.group, self.view, self.replica, self.events, self.outbox) = (group, view, replica, events, outbox)
         followLayout()
     }

@@ -18,6 +18,7 @@ package final class OrderingMachine: NodePart {
     package let view: ClusterView
     package let events = EventQueue<OrderingEvent>()
     private let replica: Replica
+    private let positions: PositionRule
     private let outbox = StepOutbox()
     private var groups = GroupTable<OrderedGroup>()
     /// The groups that wait for something.
@@ -27,9 +28,10 @@ package final class OrderingMachine: NodePart {
     /// For when the timer `ordering` is set.
     private var timer: Instant?
 
-    package init(_ view: ClusterView, _ replica: Replica) {
+    package init(_ view: ClusterView, _ replica: Replica, positions: PositionRule) {
         self.view = view
         self.replica = replica
+        self.positions = positions
     }
 
     /// Whether `OrderingInput.tickEnding` has anything to do.
@@ -91,7 +93,8 @@ package final class OrderingMachine: NodePart {
     }
 
     private subscript(group: Group) -> OrderedGroup {
-        let place = groups.place(of: group, adding: OrderedGroup(GroupContext(group, view, replica, events, outbox)))
+        let place = groups.place(
+            of: group, adding: OrderedGroup(GroupContext(group, view, replica, events, outbox, positions)))
         return groups.values[place]
     }
 

@@ -1,6 +1,7 @@
 // What a node is created with.
 
 import CoterieNodeBase
+import CoterieOrdering
 import CoteriePrimitives
 import CoterieRedisCommands
 import CoterieReplica
@@ -35,6 +36,8 @@ extension NodeMachine {
         package var scripts: (any ScriptEngine)?
         /// Nil: Redis' commands take as long as they do.
         package var pace: (any ProcedurePace)?
+        /// How ordered writes get their positions. Members may differ in this.
+        package var positions = PositionRule.counting
 
         public init(
             member: MemberNumber, nonce: UInt64, layout: Layout, settings: ReplicationSettings = ReplicationSettings(),

@@ -48,7 +48,7 @@ public final class NodeMachine {
             fsyncLinger: TimeSpan(nanoseconds: configuration.linger.nanoseconds / 2))
         control = ControlMachine(view, store: replica, at: configuration.addresses)
         coordinator = Coordinator(view, replica)
-        ordering = OrderingMachine(view, replica)
+        ordering = OrderingMachine(view, replica, positions: configuration.positions)
         repair = RepairMachine(view, replica)
         feed = FeedMachine(view, replica)
         phase = configuration.phase

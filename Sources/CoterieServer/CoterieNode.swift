@@ -117,6 +117,7 @@ public final class CoterieNode: Sendable {
             linger: settings.transport.patience, addresses: settings.mayMove ? member.addresses : nil)
         configuration.scripts = LuaEngine(limits: settings.resp.scripts)
         configuration.pace = LoopPace(limit: settings.resp.scripts.time, on: eventLoop)
+        configuration.positions = .followingClock
         let machine = NodeMachine(configuration, engine: store.engine)
         if let owner = machine.foreignStoreOwner {
             try? await group.shutdownGracefully()

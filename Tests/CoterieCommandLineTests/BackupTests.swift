@@ -17,9 +17,37 @@ extension Scratch {
     fileprivate func redis(_ commands: String..., lines: Int) async throws -> [String] {
         try await askRedis(LocalCluster.respPort(beside: cluster().members[0].peer), commands, lines: lines)
     }
+
+    /// Takes a lock at the command line and one through Redis, and releases both. Returns their fencing tokens.
+    fileprivate func takeLocks() async throws -> [UInt64] {
+        let receipt = try await run("put locks report me --if-absent --receipt")
+        try await run("delete locks report")
+        let lines = try await askRedis(
+            LocalCluster.respPort(beside: cluster().members[0].peer),
+            ["SET lock me NX", "COTERIE.RECEIPT", "DEL lock", "PING"], host: "127.0.0.1"
+        ) { $0.hasSuffix("+PONG\r\n") }
+        let field = lines.drop { $0 != "position" }.dropFirst().first
+        return try [receipt.firstMatch(of: /at position (\d+)/)?.1, field?.dropFirst()].map {
+            try #require($0.flatMap { UInt64($0) }, "\(receipt) \(lines)")
+        }
+    }
 }
 
 @Suite struct BackupTests {
+    @Test func fencingTokensGoOnGrowingAfterARestore() async throws {
+        let store = try Scratch()
+        var given: [UInt64] = []
+        try await Scratch.withCluster(nodes: 1, ["--partitions", "2"]) { source in
+            try await source.run("put carts ann milk")
+            try await source.run("backup create \(store.path)/full")
+            for _ in 1 ... 3 { given = try await source.takeLocks() }
+        }
+        try await Scratch.withCluster(nodes: 1, ["--partitions", "4"]) { target in
+            try await target.run("backup restore \(store.path)/full")
+            for (new, old) in zip(try await target.takeLocks(), given) { #expect(new > old) }
+        }
+    }
+
     @Test func allComesBackInASmallerCluster() async throws {
         let store = try Scratch()
         let (full, later) = (store.path + "/full", store.path + "/later")
