@@ -64,7 +64,8 @@ struct RawConnection {
     /// Sends the last bytes, and closes this side of the connection.
     func end(with text: String) async throws {
         try await channel.writeAndFlush(ByteBuffer(string: text))
-        try await channel.close(mode: .output)
+        // The listener may already have answered a bad request, and closed the connection.
+        do { try await channel.close(mode: .output) } catch  where !channel.isActive {}
     }
 
     /// Sends a request, with a Host and, where there is a body, its Content-Length.
