@@ -109,6 +109,8 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case ordering
     /// Polls of change feeds ask again, or end.
     case feed
+    /// Pages of listings look whether the writes that they wait for have arrived.
+    case listings
 }
 
 /// A change of properties by an operator.

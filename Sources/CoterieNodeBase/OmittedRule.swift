@@ -47,6 +47,8 @@ public enum OmittedRule: Hashable, Sendable, CaseIterable {
     case durableFlag
     /// Section 7, rule 7: a listing continues at the node where it began, whatever that node owns by then.
     case listingsOfOwners
+    /// An owner answers a listing although it may lack a write that a majority has acknowledged.
+    case currentListings
     /// Section 8: an owner ignores an update's operation id (INV 11).
     case recognising
     /// Section 8: an update acts on what its owner holds, although its client saw more (INV 8).

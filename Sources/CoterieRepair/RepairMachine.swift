@@ -131,6 +131,7 @@ package final class RepairMachine: NodePart {
         case .reclaim: reclaimer.step(now, &effects)
         case .hints: hints.timerFired(now, &effects)
         case .handover: handover.timerFired(now, &effects)
+        case .listings: listings.timerFired(now, &effects)
         case .adverts: antiEntropy.advertiseUnlessBusy(now, &effects)
         case .background:
             for (question, member) in questions.takeAdmitted(now) {
@@ -187,7 +188,8 @@ package final class RepairMachine: NodePart {
         case .offer(let offer): antiEntropy.receive(offer, from: member, now, &effects)
         case .compare(let compare): scrubber.receive(compare, from: member, now, &effects)
         case .comparison(let comparison): scrubber.receive(comparison, from: member, now)
-        case .listPage, .listedPage, .contextReply: listings.receive(message, from: member, now, &effects)
+        case .listPage, .listedPage, .contextQuery, .contextReply:
+            listings.receive(message, from: member, now, &effects)
         default: preconditionFailure("\(message.kind) is no message of repair")
         }
     }

@@ -178,8 +178,7 @@ package final class Reader: NodePart {
         }
         effects.append(
             .send(
-                .contextReply(ContextReply(epoch: layout.epoch, answers: answers, exchange: query.exchange)), to: member
-            ))
+                .contextReply(ContextReply(epoch: layout.epoch, answers: answers)), to: member))
     }
 
     /// Nil if this replica is not to be read, an ordered command may have written more, or the record is not in memory.

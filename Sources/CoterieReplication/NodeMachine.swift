@@ -194,10 +194,11 @@ public final class NodeMachine {
             for place in batch.fetches.indices {
                 tell(replica: .fetch(batch.fetches[place], from: member, lateness: lateness), now, &effects)
             }
-        case .contextQuery(let query):
+        case .contextQuery(let query) where query.exchange != 0:
             // The reply to a listing's query must arrive behind the word that a batch is chosen.
-            if query.exchange != 0 { tell(ordering: .sendSteps, now, &effects) }
-            tell(replica: .contextQuery(query, from: member), now, &effects)
+            tell(ordering: .sendSteps, now, &effects)
+            tell(repair: .message(message, from: member), now, &effects)
+        case .contextQuery(let query): tell(replica: .contextQuery(query, from: member), now, &effects)
         case .ordering(let steps): tell(ordering: .message(steps, from: member), now, &effects)
         case .storeReply(let reply) where repair.isDeliveringHints:
             // One reply may answer writes and hints.
@@ -414,7 +415,8 @@ public final class NodeMachine {
         case .deadlines, .hintPauses: tell(coordinator: .timer(timer), now, &effects)
         case .flush, .linger: tell(replica: .timer(timer), now, &effects)
         case .membership, .chain, .transition: tell(control: .timer(timer), now, &effects)
-        case .scrub, .reclaim, .hints, .background, .handover, .adverts: tell(repair: .timer(timer), now, &effects)
+        case .scrub, .reclaim, .hints, .background, .handover, .adverts, .listings:
+            tell(repair: .timer(timer), now, &effects)
         case .ordering: tell(ordering: .timer, now, &effects)
         case .feed: tell(feed: .timer, now, &effects)
         case .stop: tell(replica: .stop, now, &effects)

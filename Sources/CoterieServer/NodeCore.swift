@@ -225,15 +225,21 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     /// A part of a listing; calls back on the event loop. What cannot be listed now is tried again until the deadline.
+    /// Absent owners get a second, so that the client hears the reason instead of a timeout.
     func list(
-        _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
+        _ page: ListPage, since began: NIODeadline = .now(), until deadline: NIODeadline,
+        _ done: @escaping @Sendable (ListedPage.Status) -> Void
     ) {
         let token = listing.insert { [self] status in
-            guard case .refused(let code) = status, code != .badRequest, NIODeadline.now() < deadline else {
+            guard case .refused(let code) = status, code != .badRequest, code != .badQuorum,
+                NIODeadline.now() < (code == .insufficientReplicas ? min(deadline, began + .seconds(1)) : deadline)
+            else {
                 done(status)
                 return
             }
-            eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(50)) { self.list(page, until: deadline, done) }
+            eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(50)) {
+                self.list(page, since: began, until: deadline, done)
+            }
         }
         longWork.run { [self] in
             feed(.list(ReplyToken(rawValue: token), page))

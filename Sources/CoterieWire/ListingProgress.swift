@@ -99,6 +99,11 @@ extension ListedPage.Status {
         switch self {
         case .refused(let code) where code == .forbidden || code == .unauthenticated:
             Failure(code, "this listing needs a login with the role read for some of its keys")
+        case .refused(.badQuorum): Failure(.badQuorum, "r of a listing must be from 1 to the bucket type's n")
+        case .refused(.insufficientReplicas):
+            Failure(
+                .insufficientReplicas,
+                "too few owners of partition \(partition) answer; the listing is not complete (r=1 needs one owner)")
         case .refused(let code):
             Failure(code, "no owner of partition \(partition) can list it now; the listing is not complete")
         case .items, .count, .tooWide:

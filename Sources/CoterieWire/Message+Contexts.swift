@@ -22,7 +22,7 @@ public struct ContextQuery: Hashable, Sendable {
 
     public var epoch: Epoch
     public var keys: [Key]
-    /// Names a query without keys, whose reply only shows that all earlier writes of the other owner have arrived. Else 0.
+    /// Names a query without keys, the flush before a listing. Its reply arrives behind all earlier writes of the other owner. Else 0.
     public var exchange: UInt64
 
     public init(epoch: Epoch, keys: [Key], exchange: UInt64 = 0) {
@@ -45,8 +45,22 @@ public struct ContextReply: Hashable, Sendable {
         }
     }
 
+    /// What the sender has of one group, and the asker may lack.
+    public struct Lead: Hashable, Sendable {
+        public var group: Group
+        /// Handled events that the asker has not advertised, and unapplied ordered writes. Nil if the sender may have forgotten some.
+        public var events: PartitionClock?
+
+        public init(group: Group, events: PartitionClock?) {
+            self.group = group
+            self.events = events
+        }
+    }
+
     public var epoch: Epoch
     public var answers: [Answer]
+    /// The reply to a flush. Nil if the sender's replica is not to be read.
+    public var leads: [Lead]?
     /// That of the query.
     public var exchange: UInt64
 

@@ -1,6 +1,7 @@
 // What lies in a bucket, partition by partition: names of buckets, keys, and terms of secondary indexes.
 
 import CoteriePrimitives
+import CoterieRing
 import NIOCore
 
 /// What a listing is of.
@@ -43,6 +44,8 @@ public struct ListPage: Hashable, Sendable {
     public var maxItems: UInt32
     /// An owner that may have missed writes refuses (`notInSync`): others can be asked.
     public var unlessInArrears: Bool
+    /// The page has what a read of so many owners has. 0: the writes that a majority has acknowledged.
+    public var r: UInt8 = 0
     /// Between members: changes whenever a listing begins at the asker.
     public var listing: UInt64 = 0
     /// Whether an earlier page of the same listing was asked of the same node. It is not sent.
@@ -72,6 +75,14 @@ extension ListPage {
             exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(UInt16(partitions.lowerBound)), n: n),
             question: question, start: start, maxItems: maxItems)
         morePartitions = partitions.dropFirst().map { PartitionIndex(UInt16($0)) }
+    }
+
+    /// The same page for a request with this quorum. No owner lists for its zone alone, so a local quorum is the default.
+    package func reading(_ quorum: Quorum?) -> ListPage {
+        guard let quorum, quorum != .localQuorum else { return self }
+        var page = self
+        page.r = UInt8(clamping: quorum.resolved(n: Int(group.n)))
+        return page
     }
 
     package var isWide: Bool { !morePartitions.isEmpty }

@@ -46,6 +46,20 @@ extension Scratch {
         }
     }
 
+    @Test func aLoneOwnerListsOnlyForOneReplica() async throws {
+        try await Scratch.withCluster { scratch in
+            _ = try await scratch.output("put b k v --w all")
+            for node in ["n1", "n3"] { _ = try await scratch.output("local kill \(node)") }
+            let port = LocalCluster.respPort(beside: try scratch.cluster().members[1].peer)
+            let answers = try await askRedis(port, ["FLUSHDB", "DBSIZE", "COTERIE.OPT R 1", "DBSIZE"], lines: 4)
+            #expect(answers.map(\.first) == ["-", "-", "+", ":"], "\(answers)")
+            #expect(try await scratch.get("/buckets/b/keys?keys=true").contains("the listing is not complete"))
+            #expect(try await scratch.get("/buckets/b/keys?keys=true&r=1") == #"{"keys":["k"]}"# + "\n")
+            #expect(try await Binary.run(["keys", "b"], in: scratch).status != 0)
+            #expect(try await scratch.lines("keys b --r 1") == ["k"])
+        }
+    }
+
     @Test func keysAreFoundByAnIndex() async throws {
         try await Scratch.withCluster { scratch in
             for (key, born) in [("ada", 1815), ("bob", -44), ("cay", 1906), ("dan", 0)] {

@@ -1,4 +1,4 @@
-// A listing shows a write that was acknowledged before it began, also at the owner that the write did not need.
+// A listing shows a write that was acknowledged before it began, also at the owner that the write did not need, or it fails.
 
 import CoteriePrimitives
 import CoterieReplication
@@ -22,7 +22,88 @@ import Testing
         return items.map { String(buffer: $0.name) }
     }
 
-    @Test(arguments: [true, false]) func aWriteThatWaitsForTheNextMessageIsListed(isFlushed: Bool) throws {
+    /// Three nodes that have no reason to think that they lag.
+    private func calmCluster(without omitted: OmittedRule? = nil) throws -> TestCluster {
+        var settings = ReplicationSettings()
+        (settings.scrubInterval, settings.omitted) = (.zero, omitted)
+        let cluster = try TestCluster(settings: settings)
+        cluster.pass(settings.exchangeInterval * 5)
+        return cluster
+    }
+
+    private func list(_ cluster: TestCluster, at node: Int, r: UInt8 = 0, for time: TimeSpan = .zero) {
+        var page = page(cluster)
+        page.r = r
+        cluster.feed(.list(token, page), to: cluster[node].member)
+        cluster.settle()
+        if time > .zero { cluster.pass(time) }
+    }
+
+    @Test(arguments: [false, true]) func anOwnerThatIsCutOffAnswersOnlyForOneReplica(hasRestarted: Bool) throws {
+        let cluster = try calmCluster()
+        for other in 1 ... 2 { cluster.disconnect(cluster[other].member, cluster[3].member) }
+        #expect(cluster.call(1, put("k", "v")).isStored)
+        if hasRestarted { cluster.restart(3, reaching: []) }
+        list(cluster, at: 3, for: .seconds(2))
+        #expect(cluster.listed.removeValue(forKey: token) == .refused(.insufficientReplicas))
+        list(cluster, at: 3, r: 1, for: .seconds(2))
+        #expect(names(cluster) == [])
+        list(cluster, at: 1)
+        #expect(names(cluster) == ["k"])
+        list(cluster, at: 1, r: 3, for: .seconds(2))
+        #expect(cluster.listed[token] == .refused(.insufficientReplicas))
+    }
+
+    @Test(arguments: [nil, OmittedRule.currentListings])
+    func anOwnerThatHasMissedAWriteUnawaresPassesThePageOn(without omitted: OmittedRule?) throws {
+        let cluster = try calmCluster(without: omitted)
+        cluster.swallow { message, _, to in to == 3 && (message.isStore || message.isOfAntiEntropy) }
+        #expect(cluster.call(1, put("k", "v")).isStored)
+        list(cluster, at: 3, for: .seconds(1))
+        #expect(names(cluster) == (omitted == nil ? ["k"] : []))
+    }
+
+    @Test func afterRestartsOfAllTheOwnerThatHasTheWriteAnswers() throws {
+        let cluster = try calmCluster()
+        cluster.kill(3)
+        #expect(cluster.call(1, put("k", "v")).isStored)
+        cluster.swallow { message, _, to in to == 3 && (message.isStore || message.isOfAntiEntropy) }
+        cluster.kill(1)
+        for node in 2 ... 3 { cluster.restart(node) }
+        cluster.settle()
+        list(cluster, at: 3, for: .seconds(4))
+        #expect(names(cluster) == ["k"])
+    }
+
+    /// The holder has answered and died, and nobody else has heard that the batch is chosen.
+    @Test func anOrderedWriteThatNoSurvivorHasAppliedIsListed() throws {
+        let cluster = try calmCluster()
+        let owners = cluster.owners("k")
+        cluster.swallow { [unowned cluster] _, from, _ in from == owners[0] && cluster.held(from, "k") != nil }
+        var request = put("k", "v")
+        request.options.ordered = .all
+        #expect(cluster.call(owners[0], request).isStored)
+        try #require(owners.dropFirst().allSatisfy { cluster.held($0, "k") == nil })
+        cluster.swallow { message, _, _ in message.kind == .ordering }
+        cluster.kill(owners[0])
+        list(cluster, at: owners[1])
+        #expect(cluster.listed[token] == nil)
+        cluster.swallow { _, _, _ in false }
+        cluster.pass(.seconds(4))
+        #expect(names(cluster) == ["k"])
+    }
+
+    /// Under steady writes, some write is always on its way.
+    @Test func aWriteThatNoMajorityHasIsNotWaitedFor() throws {
+        let cluster = try calmCluster()
+        cluster.swallow { message, _, _ in message.isStore }
+        _ = cluster.ask(1, put("k", "v"))
+        cluster.settle()
+        list(cluster, at: 3)
+        #expect(names(cluster) == [])
+    }
+
+    @Test func aWriteThatWaitsForTheNextMessageIsListed() throws {
         let cluster = try TestCluster()
         // As the transport does with what is in no hurry: the write leaves ahead of the next message.
         var waiting: Message?
@@ -32,7 +113,7 @@ import Testing
                 waiting = message
                 return true
             }
-            if isFlushed, let store = waiting.take() {
+            if let store = waiting.take() {
                 cluster.feed(.peer(store, from: MemberNumber(1)), to: MemberNumber(3))
             }
             return false
@@ -40,7 +121,7 @@ import Testing
         #expect(cluster.call(1, put("k", "v")).isStored)
         cluster.feed(.list(token, page(cluster)), to: MemberNumber(3))
         cluster.settle()
-        #expect(names(cluster) == (isFlushed ? ["k"] : []))
+        #expect(names(cluster) == ["k"])
     }
 
     @Test func laterPagesOfAListingAskNobody() throws {

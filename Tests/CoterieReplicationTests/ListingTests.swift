@@ -151,7 +151,8 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         ask(handover, at: handover.owner)
         cluster.pass(whoComes ? .milliseconds(100) : .milliseconds(1_500))
         if whoComes { cluster.connect(cluster[handover.owner].member, cluster[handover.third].member) }
-        #expect(try answer(cluster) == (whoComes ? names : []))
+        guard whoComes else { return #expect(cluster.listed[token] == .refused(.insufficientReplicas)) }
+        #expect(try answer(cluster) == names)
     }
 
     @Test func whereAllWereAwayOneTellsAllTheSame() throws {

@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct CanaryTests {
     /// The quick ones; `coterie sim canaries`, which `make sim` runs, looks for all of them in the optimised build.
-    @Test(arguments: ["droppedSibling", "doubledWrite", "unrankedPut", "distantAnswer"])
+    @Test(arguments: ["droppedSibling", "doubledWrite", "unrankedPut", "distantAnswer", "laggingListing"])
     func aPlantedBugIsFound(_ name: String) throws {
         let bug = try #require(PlantedBug.all.first { $0.name == name })
         #expect(try bug.firstSeed() != nil, "\(name) was not found in \(bug.seeds) seeds")

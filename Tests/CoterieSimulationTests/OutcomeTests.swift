@@ -75,7 +75,8 @@ import Testing
             let page = ListPage(
                 exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(0), n: 1),
                 question: .buckets(type: ByteBuffer()), maxItems: 1)
-            world.listings.asked[ReplyToken(rawValue: .max)] = Listings.Asked(page: page, node: 0, isOfAll: true)
+            world.listings.asked[ReplyToken(rawValue: .max)] = Listings.Asked(
+                page: page, node: 0, isOfAll: true, since: 0)
         }
         #expect(report.outcome == .liveness(.unlisted))
         #expect(report.verdict == .liveness(["the bucket default/b cannot be listed"]))

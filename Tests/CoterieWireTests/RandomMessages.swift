@@ -329,7 +329,9 @@ struct RandomMessages {
             return .contextQuery(ContextQuery(epoch: epoch(), keys: keys))
         case .contextReply:
             let answers = list { ContextReply.Answer(request: $0.number(), context: $0.maybe { $0.vector() }) }
-            return .contextReply(ContextReply(epoch: epoch(), answers: answers))
+            var reply = ContextReply(epoch: epoch(), answers: answers)
+            reply.leads = maybe { $0.list { ContextReply.Lead(group: $0.group(), events: $0.maybe { $0.clock() }) } }
+            return .contextReply(reply)
         case .scan:
             return .scan(
                 Scan(

@@ -1,6 +1,7 @@
 // Queries of secondary indexes: sorted by term and key, a page at a time.
 
 import CoteriePrimitives
+import CoterieRing
 import CoterieWire
 import NIOCore
 
@@ -24,10 +25,11 @@ extension Bucket {
     /// - Parameters:
     ///   - limit: the most entries of a page; nil: one page has all.
     ///   - continuation: of the page before.
+    ///   - r: as for a read; nil: a majority.
     ///   - pageTimeout: how long each of its questions may take; nil: `ClientSettings.defaultTimeout`.
     public func query(
         _ index: String, from least: some ByteConvertible, through greatest: some ByteConvertible, limit: Int? = nil,
-        after continuation: String? = nil, pageTimeout: Duration? = nil
+        after continuation: String? = nil, r: Quorum? = nil, pageTimeout: Duration? = nil
     ) async throws(CoterieError) -> IndexPage {
         if let limit, limit < 1 { throw CoterieError(.badRequest, "the limit is \(limit); it must be 1 or more") }
         let range = IndexRange(
@@ -41,7 +43,7 @@ extension Bucket {
         let reader = PageReader.Lease(client)
         defer { withExtendedLifetime(reader) {} }
         while let page = query.next {
-            let status = try await reader.pages.read(page, patience: patience)
+            let status = try await reader.pages.read(page.reading(r), patience: patience)
             do throws(Failure) {
                 try query.take(status)
             } catch {
@@ -56,18 +58,19 @@ extension Bucket {
     /// The same for an index of numbers, whose name ends in `_int`.
     public func query(
         _ index: String, _ terms: ClosedRange<Int64>, limit: Int? = nil, after continuation: String? = nil,
-        pageTimeout: Duration? = nil
+        r: Quorum? = nil, pageTimeout: Duration? = nil
     ) async throws(CoterieError) -> IndexPage {
         try await query(
             index, from: "\(terms.lowerBound)", through: "\(terms.upperBound)", limit: limit, after: continuation,
-            pageTimeout: pageTimeout)
+            r: r, pageTimeout: pageTimeout)
     }
 
     /// The keys with exactly this term.
     public func query(
         _ index: String, equalTo term: some ByteConvertible, limit: Int? = nil, after continuation: String? = nil,
-        pageTimeout: Duration? = nil
+        r: Quorum? = nil, pageTimeout: Duration? = nil
     ) async throws(CoterieError) -> IndexPage {
-        try await query(index, from: term, through: term, limit: limit, after: continuation, pageTimeout: pageTimeout)
+        try await query(
+            index, from: term, through: term, limit: limit, after: continuation, r: r, pageTimeout: pageTimeout)
     }
 }

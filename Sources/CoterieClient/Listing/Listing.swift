@@ -14,8 +14,8 @@ import NIOCore
 /// ```
 ///
 /// Each element comes once, in no order that means anything. What is written meanwhile may be among them or not. A listing
-/// reads the keys that it finds, on one owner of each partition, and sees what a read with `r: .one` sees. It ends with all, or
-/// throws.
+/// has every write that a majority of the owners had acknowledged before it began, or throws. With `r: .one` a single owner of each
+/// partition suffices, which may lack recent writes.
 public struct Listing<Element: Sendable>: AsyncSequence, Sendable {
     public typealias Failure = CoterieError
 
@@ -24,6 +24,7 @@ public struct Listing<Element: Sendable>: AsyncSequence, Sendable {
     let question: ListingQuestion
     /// What the listed names begin with.
     var namePrefix = ByteBuffer()
+    let r: Quorum?
     let patience: TimeSpan
     let element: @Sendable (ListedPage.Item) -> Element
 
@@ -51,7 +52,7 @@ public struct Listing<Element: Sendable>: AsyncSequence, Sendable {
                 }
                 let reader = pages ?? PageReader.Lease(listing.client)
                 pages = reader
-                let status = try await reader.pages.read(page, patience: listing.patience)
+                let status = try await reader.pages.read(page.reading(listing.r), patience: listing.patience)
                 do throws(CoterieWire.Failure) {
                     items.append(contentsOf: try progress?.take(status) ?? [])
                 } catch {
@@ -75,14 +76,18 @@ public struct IndexEntry: Hashable, Sendable {
 
 extension Bucket {
     /// All keys that have a value.
-    /// - Parameter pageTimeout: how long each of its questions may take; nil: `ClientSettings.defaultTimeout`.
-    public func keys(pageTimeout: Duration? = nil) -> Listing<ByteBuffer> {
-        listing(.keys(bucket: prefix), pageTimeout) { $0.name }
+    /// - Parameters:
+    ///   - r: as for a read; nil: a majority.
+    ///   - pageTimeout: how long each of its questions may take; nil: `ClientSettings.defaultTimeout`.
+    public func keys(r: Quorum? = nil, pageTimeout: Duration? = nil) -> Listing<ByteBuffer> {
+        listing(.keys(bucket: prefix), r, pageTimeout) { $0.name }
     }
 
     /// The keys that begin with `prefix`. The others are not read, so a large bucket costs no more than a small one.
-    public func keys(prefix: some ByteConvertible, pageTimeout: Duration? = nil) -> Listing<ByteBuffer> {
-        var listing = keys(pageTimeout: pageTimeout)
+    public func keys(prefix: some ByteConvertible, r: Quorum? = nil, pageTimeout: Duration? = nil) -> Listing<
+        ByteBuffer
+    > {
+        var listing = keys(r: r, pageTimeout: pageTimeout)
         listing.namePrefix = prefix.storedBytes
         return listing
     }
@@ -90,18 +95,20 @@ extension Bucket {
     /// Keys by a secondary index, whose name ends in `_bin`: those with a term from `least` up to `greatest`.
     public func keys(
         index: String, from least: some ByteConvertible, through greatest: some ByteConvertible,
-        pageTimeout: Duration? = nil
+        r: Quorum? = nil, pageTimeout: Duration? = nil
     ) -> Listing<IndexEntry> {
         let range = IndexRange(
             index: ByteBuffer(string: index), least: least.storedBytes, greatest: greatest.storedBytes)
-        return listing(.terms(bucket: prefix, range), pageTimeout) { item in
+        return listing(.terms(bucket: prefix, range), r, pageTimeout) { item in
             IndexEntry(term: item.term ?? ByteBuffer(), key: item.name)
         }
     }
 
     /// The same for an index of numbers, whose name ends in `_int`.
-    public func keys(index: String, _ terms: ClosedRange<Int64>, pageTimeout: Duration? = nil) -> Listing<IndexEntry> {
-        keys(index: index, from: "\(terms.lowerBound)", through: "\(terms.upperBound)", pageTimeout: pageTimeout)
+    public func keys(index: String, _ terms: ClosedRange<Int64>, r: Quorum? = nil, pageTimeout: Duration? = nil)
+        -> Listing<IndexEntry>
+    {
+        keys(index: index, from: "\(terms.lowerBound)", through: "\(terms.upperBound)", r: r, pageTimeout: pageTimeout)
     }
 
     var prefix: ByteBuffer {
@@ -109,10 +116,11 @@ extension Bucket {
     }
 
     private func listing<Element: Sendable>(
-        _ question: ListingQuestion, _ timeout: Duration?, _ element: @escaping @Sendable (ListedPage.Item) -> Element
+        _ question: ListingQuestion, _ r: Quorum?, _ timeout: Duration?,
+        _ element: @escaping @Sendable (ListedPage.Item) -> Element
     ) -> Listing<Element> {
         Listing(
-            client: client, type: type, question: question,
+            client: client, type: type, question: question, r: r,
             patience: timeout.map { TimeSpan($0) } ?? client.configuration.settings.defaultTimeout, element: element)
     }
 }
@@ -130,9 +138,9 @@ extension CoterieClient {
     }
 
     /// The buckets of a type that have a key.
-    public func buckets(type: String = "default", pageTimeout: Duration? = nil) -> Listing<String> {
+    public func buckets(type: String = "default", r: Quorum? = nil, pageTimeout: Duration? = nil) -> Listing<String> {
         Listing(
-            client: self, type: type, question: .buckets(type: ByteBuffer(string: type)),
+            client: self, type: type, question: .buckets(type: ByteBuffer(string: type)), r: r,
             patience: pageTimeout.map { TimeSpan($0) } ?? configuration.settings.defaultTimeout
         ) { String(buffer: $0.name) }
     }

@@ -1,8 +1,7 @@
 // Empties a bucket by ordinary deletes, so all that holds for a deleted key holds for a dropped bucket.
 //
-// A listing shows one replica of each partition: the asked node's own, if it has one. That replica may lack a write which the others
-// have, so every member is asked in turn. A delete reads a majority, which may lack a value too, so the passes go on until one finds
-// nothing.
+// A listing has the writes that a majority has acknowledged. A node prefers its own replica, so asking every member in turn also finds
+// the writes with fewer copies. A delete reads a majority, which may lack such a value, so the passes go on until one finds nothing.
 
 import CoterieClient
 import CoterieCommandSupport

@@ -4,6 +4,7 @@ import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
+import CoterieRing
 import CoterieServer
 import CoterieWire
 import NIOCore
@@ -37,6 +38,12 @@ struct KeysCommand: AsyncParsableCommand {
     @Option(name: .long, help: ArgumentHelp("List only the keys that begin with this text.", valueName: "text"))
     var prefix: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Replicas that must answer: a number, one, quorum or all. One may lack recent writes.", valueName: "quorum")
+    )
+    var r: QuorumFlag?
+
     @Flag(name: .long, help: "Print one JSON object for each key.")
     var json = false
 
@@ -60,7 +67,7 @@ struct KeysCommand: AsyncParsableCommand {
                 if let range {
                     continuation = try await list(range, of: handle, to: &output)
                 } else {
-                    for try await key in handle.keys(prefix: prefix ?? "") { try output.write(line(key)) }
+                    for try await key in handle.keys(prefix: prefix ?? "", r: r?.quorum) { try output.write(line(key)) }
                 }
                 if json, let continuation {
                     try output.write(JSONValue.object(["continuation": .string(continuation)]).line + "\n")
@@ -79,7 +86,7 @@ struct KeysCommand: AsyncParsableCommand {
         repeat {
             let page = try await bucket.query(
                 String(buffer: range.index), from: range.least, through: range.greatest,
-                limit: query.limit ?? Self.entriesPerPage, after: continuation)
+                limit: query.limit ?? Self.entriesPerPage, after: continuation, r: r?.quorum)
             for entry in page.entries { try output.write(line(entry.key, term: query.terms ? entry.term : nil)) }
             continuation = page.continuation
         } while continuation != nil && query.limit == nil

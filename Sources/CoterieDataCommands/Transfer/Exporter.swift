@@ -17,7 +17,7 @@ struct Exporter {
         if format == .csv { try file.write(table.header) }
         try await withThrowingTaskGroup(of: String.self) { reads in
             var (waiting, window) = (0, 1)
-            for try await key in source.bucket.keys(pageTimeout: source.pageTimeout) {
+            for try await key in source.bucket.keys(r: source.options.r, pageTimeout: source.pageTimeout) {
                 while waiting >= window, let line = try await reads.next() {
                     waiting -= 1
                     // Sizes are known only afterwards: the window opens step by step, and shuts at a large value.

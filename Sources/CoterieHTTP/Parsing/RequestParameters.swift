@@ -63,7 +63,7 @@ struct RequestParameters: Sendable {
         vtag = query["vtag"].map { EntityTags.vtag(EntityTags.unquoted($0)) }
     }
 
-    private static func quorum(_ query: Query, _ name: String) throws(Problem) -> Quorum? {
+    static func quorum(_ query: Query, _ name: String) throws(Problem) -> Quorum? {
         guard let text = query[name], text != "default" else { return nil }
         guard let quorum = Quorum(parsing: text) else {
             throw Problem(

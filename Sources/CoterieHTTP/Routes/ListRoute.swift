@@ -31,7 +31,7 @@ extension Routes {
     private func list(
         _ question: ListingQuestion, _ name: String, _ type: BucketType, _ query: Query
     ) async throws -> Answer {
-        let deadline = try deadline(query)
+        let options = try pageOptions(query)
         let prefix = ByteBuffer(bytes: query.pairs.first { $0.name == "prefix" }?.value ?? [])
         var progress = ListingProgress(question, prefix: prefix, of: type, in: gateway.layout)
         switch query[name] {
@@ -39,7 +39,7 @@ extension Routes {
             return Answer(.ok, contentType: "application/json") { [self, progress] write in
                 var progress = progress
                 do {
-                    while let items = try await next(&progress, deadline) {
+                    while let items = try await next(&progress, options) {
                         if !items.isEmpty { try await write(Answer(.ok, json: [name: names(items)]).body) }
                     }
                     try await write(Answer(.ok, json: [name: [JSONValue]()]).body)
@@ -50,7 +50,7 @@ extension Routes {
             }
         case "true":
             var found: [ListedPage.Item] = []
-            while let items = try await next(&progress, deadline) { found += items }
+            while let items = try await next(&progress, options) { found += items }
             return Answer(.ok, json: [name: names(found)])
         default:
             throw Problem.bad(
@@ -87,9 +87,9 @@ extension Routes {
         else {
             throw Problem.bad("continuation is not one that an answer had")
         }
-        let deadline = try deadline(query)
+        let options = try pageOptions(query)
         while let page = answer.next {
-            try await ask(for: page, deadline) { (status) throws(Failure) in try answer.take(status) }
+            try await ask(for: page, options) { (status) throws(Failure) in try answer.take(status) }
         }
         let withTerms =
             try RequestParameters.boolean(query, "return_terms") == true && path.greatest != nil && range.isStored
@@ -124,28 +124,36 @@ extension Routes {
 
     private func names(_ items: [ListedPage.Item]) -> [JSONValue] { items.map { JSONValue(bytes: $0.name) } }
 
-    /// 0 and `infinity` are as long as a request may take at all.
-    private func deadline(_ query: Query) throws(Problem) -> NIODeadline {
-        if ["0", "infinity"].contains(query["timeout"]) {
-            return .now() + .nanoseconds(gateway.limits.maxTimeout.nanoseconds)
-        }
-        let options = try RequestParameters(query, n: 1, limits: gateway.limits, isDelete: false).options
-        return .now() + .nanoseconds((options.timeout ?? gateway.limits.defaultTimeout).nanoseconds)
+    private struct PageOptions {
+        let r: Quorum?
+        let deadline: NIODeadline
+    }
+
+    /// The timeouts 0 and `infinity` are as long as a request may take at all.
+    private func pageOptions(_ query: Query) throws(Problem) -> PageOptions {
+        let limits = gateway.limits
+        let timeout =
+            ["0", "infinity"].contains(query["timeout"])
+            ? limits.maxTimeout
+            : try RequestParameters(query, n: 1, limits: limits, isDelete: false).options.timeout
+                ?? limits.defaultTimeout
+        return PageOptions(
+            r: try RequestParameters.quorum(query, "r"), deadline: .now() + .nanoseconds(timeout.nanoseconds))
     }
 
     /// The next items; nil when everything is listed.
     private func next(
-        _ progress: inout ListingProgress, _ deadline: NIODeadline
+        _ progress: inout ListingProgress, _ options: PageOptions
     ) async throws -> [ListedPage.Item]? {
         guard let page = progress.next else { return nil }
-        return try await ask(for: page, deadline) { (status) throws(Failure) in try progress.take(status) }
+        return try await ask(for: page, options) { (status) throws(Failure) in try progress.take(status) }
     }
 
     private func ask<Taken>(
-        for page: ListPage, _ deadline: NIODeadline, take: (ListedPage.Status) throws(Failure) -> Taken
+        for page: ListPage, _ options: PageOptions, take: (ListedPage.Status) throws(Failure) -> Taken
     ) async throws -> Taken {
-        let status = await data.list(page, until: deadline)
-        guard NIODeadline.now() < deadline else {
+        let status = await data.list(page.reading(options.r), until: options.deadline)
+        guard NIODeadline.now() < options.deadline else {
             throw Problem(
                 ErrorCode.timeout.httpStatus, ErrorCode.timeout.description,
                 "request timed out\nthe listing is not complete; give it more time by ?timeout=MILLISECONDS")

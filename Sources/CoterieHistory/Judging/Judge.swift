@@ -31,12 +31,12 @@ public struct Judge: Sendable {
             let end = final?[key]
             let part = KeyHistory(
                 key: key, rule: history.rule(of: key), promise: promise, records: records, end: end)
-            found += judge(part, writers, end)
+            found += judge(part, writers, end, history.sightings[key] ?? [])
         }
         return found
     }
 
-    private func judge(_ part: KeyHistory, _ writers: Writers, _ end: Reply?) -> [Violation] {
+    private func judge(_ part: KeyHistory, _ writers: Writers, _ end: Reply?, _ sightings: [Sighting]) -> [Violation] {
         var found: [Violation] = []
         for checker in Checker.allCases where checkers.contains(checker) {
             switch checker {
@@ -51,7 +51,8 @@ public struct Judge: Sendable {
             case .linearizability: found += LinearizabilityLaw.check(part)
             case .siblings: found += SiblingsLaw.check(part)
             case .receipts: found += ReceiptLaw.check(part, cluster)
-            case .convergence, .layouts, .space, .listings, .pages, .retirement: break
+            case .listings: found += ListingLaw.check(part, sightings)
+            case .convergence, .layouts, .space, .pages, .retirement: break
             }
         }
         return found

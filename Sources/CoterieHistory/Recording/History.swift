@@ -66,6 +66,8 @@ public struct History: Sendable {
     public private(set) var dropped = 0
     /// Keys whose hash has a bit of this mask set are not kept.
     public private(set) var droppedKeys: UInt64 = 0
+    /// What listings have told of each key.
+    private(set) var sightings: [ObjectKey: [Sighting]] = [:]
     private var nextID: UInt64 = 1
     private var nextValue: UInt64 = 1
     private var nextOrder = 1
@@ -121,6 +123,14 @@ public struct History: Sendable {
         records[index].code = code
         records[index].reply = consume reply
         if retention.receipts { records[index].receipt = receipt }
+    }
+
+    /// Lies behind all calls and returns so far, and before all later ones.
+    public var position: Int { nextOrder }
+
+    /// A page whose range has the key has come, of a listing that began at this `position`.
+    public mutating func sight(_ key: ObjectKey, isListed: Bool, since position: Int) {
+        sightings[key, default: []].append(Sighting(isListed: isListed, called: position, returned: nextOrder))
     }
 
     /// The operation of this number, where it was kept. O(log records).

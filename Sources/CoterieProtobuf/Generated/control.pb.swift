@@ -1470,6 +1470,9 @@ package nonisolated struct ProtoListPage: Sendable {
   /// ascending, behind partition; a node of version 3 ignores them
   package var morePartitions: [UInt64] = []
 
+  /// the page has what a read of so many owners has; absent: what a majority has acknowledged
+  package var r: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Question: Equatable, Sendable {
@@ -3414,7 +3417,7 @@ nonisolated extension ProtoTransitionReport.Completion: SwiftProtobuf.Message, S
 
 nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListPage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}partition\0\u{1}n\0\u{1}start\0\u{3}max_items\0\u{1}buckets\0\u{1}keys\0\u{1}terms\0\u{3}unless_in_arrears\0\u{1}listing\0\u{3}more_partitions\0\u{1}count\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}partition\0\u{1}n\0\u{1}start\0\u{3}max_items\0\u{1}buckets\0\u{1}keys\0\u{1}terms\0\u{3}unless_in_arrears\0\u{1}listing\0\u{3}more_partitions\0\u{1}count\0\u{1}r\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3468,6 +3471,7 @@ nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.question = .count(v)
         }
       }()
+      case 14: try { try decoder.decodeSingularUInt64Field(value: &self.r) }()
       default: break
       }
     }
@@ -3523,6 +3527,9 @@ nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if case .count(let v)? = self.question {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 13)
     } }()
+    if self.r != 0 {
+      try visitor.visitSingularUInt64Field(value: self.r, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3537,6 +3544,7 @@ nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.unlessInArrears != rhs.unlessInArrears {return false}
     if lhs.listing != rhs.listing {return false}
     if lhs.morePartitions != rhs.morePartitions {return false}
+    if lhs.r != rhs.r {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

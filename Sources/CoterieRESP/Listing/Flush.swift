@@ -53,7 +53,7 @@ final class Flush: @unchecked Sendable {
     }
 
     private func list(_ page: ListPage, of bucket: ByteBuffer, _ done: @escaping Done) {
-        client.node.list(page, until: .now() + client.timeLimit.timeAmount) { [self] status in
+        client.node.list(page.reading(client.options.r), until: .now() + client.timeLimit.timeAmount) { [self] status in
             do throws(RESPError) {
                 keys = try buckets[buckets.startIndex].pages.take(status).map { ObjectKey(in: bucket, key: $0) }[...]
             } catch {

@@ -267,7 +267,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 }
             }
         case .list(let page, let deadline, let then):
-            client.node.list(page, until: deadline) { status in
+            client.node.list(page.reading(client.options.r), until: deadline) { status in
                 self.stall.end()
                 self.goOn(ticket) { () throws(RESPError) in try then(status) }
             }

@@ -2,12 +2,13 @@
 // because a deleted key has a record until its tombstone is reclaimed, and a hidden or expired value has entries. A count
 // reads only the keys that the replica's tallies do not include yet.
 //
-// A write that did not need this owner may still be on its way to it. So before its first page of a listing, the owner *flushes* the
-// other owners with an empty query. Each reply arrives behind all that its sender had minted.
+// A page waits until the other owners' reports show that this replica lacks no acknowledged write (`ListingFlush`).
 //
 // What must hold:
-//   - **While all owners are connected and answer, a listing shows every write that was acknowledged before it began.** A silent
-//     owner is not waited for, and an owner that knows it may have missed writes passes its pages on.
+//   - **A page has every write that a majority of the owners had acknowledged before its listing began, or it is refused.** Only a
+//     page with `r` = 1 is answered by an owner that cannot tell.
+//   - While all owners are connected and answer, a page also has the writes with fewer copies. A silent owner is not waited for if the
+//     others suffice, and an owner that knows it may have missed writes passes its pages on.
 //   - A page that is answered is whole. If a record is lost here, or this node cannot tell whether a key has expired, it is refused.
 
 import CoterieCausality
@@ -24,18 +25,19 @@ import NIOCore
 
 /// Answers pages of listings from the own store.
 final class ListingSource: RepairPart {
-    /// A page that waits for the writes of other owners to arrive.
-    private struct Flush {
-        let exchange: UInt64
+    /// A page that waits for reports, or for the writes that they name.
+    private struct Pending {
         let page: ListPage
         let asker: MemberNumber
-        var awaited: [MemberNumber]
+        let flush: ListingFlush
+        /// When to look again whether the writes have arrived; nil while a responsive owner's report is awaited.
+        var nextLook: Instant?
     }
 
     let context: RepairContext
-    private var flushes: [Flush] = []
-    /// By asker, the listing for which a flush has ended last.
-    private var flushed: [MemberNumber: UInt64] = [:]
+    private var pending: [Pending] = []
+    /// By asker, the flush that has ended last. The later pages of its listing need no other.
+    private var flushed: [MemberNumber: ListingFlush] = [:]
     /// The members with which this node shares a partition, ascending.
     private var fellows: (epoch: Epoch, members: [MemberNumber])?
     private var ownAnswers: Deque<ListedPage> = []
@@ -45,29 +47,26 @@ final class ListingSource: RepairPart {
     /// An answer to a page that this node has asked for itself.
     func nextOwnAnswer() -> ListedPage? { ownAnswers.popFirst() }
 
-    /// - Parameter isFlushed: the page has waited for the other owners' writes.
-    func receive(
-        _ page: ListPage, from member: MemberNumber, isFlushed: Bool = false, _ now: Now, _ effects: inout Effects
-    ) {
-        let groups = page.groups
-        if page.epoch != layout.epoch {
-            answer(page, .refused(.wrongEpoch), member, &effects)
-        } else if !groups.allSatisfy(serves) {
-            answer(page, .refused(.notOwner), member, &effects)
-        } else if let code = replica.reader.objection ?? (replica.disk.readsAreStalled ? .overloaded : nil) {
-            answer(page, .refused(code), member, &effects)
-        } else if page.unlessInArrears, lags(in: groups, now) {
-            answer(page, .refused(.notInSync), member, &effects)
-        } else if isFlushed || flushed[member] == page.listing {
-            guard var walk = ListingWalk(page, from: member, asked: now, store.entries) else {
-                return answer(page, .refused(.badRequest), member, &effects)
-            }
-            guard !walk.isTooWide else { return answer(page, .tooWide, member, &effects) }
-            walk.isClockAgreed = view.isClockAgreed
-            goOn(walk, now, &effects)
-        } else {
-            flush(for: page, of: member, now, &effects)
+    func receive(_ page: ListPage, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        if let code = objection(to: page, now) { return answer(page, .refused(code), member, &effects) }
+        var last = flushed[member].flatMap { $0.listing == page.listing && $0.epoch == page.epoch ? $0 : nil }
+        if let verdict = last?.verdict(on: page) {
+            if verdict == .complete { return begin(page, of: member, now, &effects) }
+            // Owners may have returned since, and a reported batch may have been dropped.
+            if verdict == .tooFewOwners || !page.unlessInArrears { last = nil }
         }
+        let flush = last ?? beginFlush(for: page, now, &effects)
+        pending.append(Pending(page: page, asker: member, flush: flush))
+        resume(now, &effects) { $0.flush === flush }
+    }
+
+    private func objection(to page: ListPage, _ now: Now) -> ErrorCode? {
+        let groups = page.groups
+        if page.epoch != layout.epoch { return .wrongEpoch }
+        if !groups.allSatisfy(serves) { return .notOwner }
+        if let code = replica.reader.objection { return code }
+        if replica.disk.readsAreStalled { return .overloaded }
+        return page.unlessInArrears && lags(in: groups, now) ? .notInSync : nil
     }
 
     private func serves(_ group: Group) -> Bool {
@@ -81,47 +80,98 @@ final class ListingSource: RepairPart {
 
     // MARK: Flushes
 
-    private func flush(for page: ListPage, of asker: MemberNumber, _ now: Now, _ effects: inout Effects) {
+    private func beginFlush(for page: ListPage, _ now: Now, _ effects: inout Effects) -> ListingFlush {
         if fellows?.epoch != layout.epoch {
             let members = Set(layout.partitions.lazy.map(layout.slots(of:)).filter { [me] in $0.contains(me) }.joined())
             fellows = (layout.epoch, members.sorted())
         }
-        let flush = Flush(
-            exchange: view.node.nextCorrelationID(), page: page, asker: asker,
-            awaited: fellows?.members.filter { view.isResponsive($0, now) } ?? [])
-        flushes.append(flush)
-        for owner in flush.awaited { events.append(.answerOwed(by: owner)) }
-        ask(flush, &effects)
-        if flush.awaited.isEmpty { endFlushes(now, &effects) { _, _ in false } }
+        let asked = fellows?.members.filter(view.isReachable) ?? []
+        let flush = ListingFlush(context, listing: page.listing, asking: asked, now)
+        for owner in asked { events.append(.answerOwed(by: owner)) }
+        flush.ask(&effects)
+        return flush
     }
 
-    private func ask(_ flush: Flush, _ effects: inout Effects) {
-        for owner in flush.awaited {
-            effects.append(
-                .send(.contextQuery(ContextQuery(epoch: layout.epoch, keys: [], exchange: flush.exchange)), to: owner))
-        }
+    /// Another owner flushes this one.
+    func receive(_ query: ContextQuery, from member: MemberNumber, _ effects: inout Effects) {
+        var reply = ContextReply(epoch: layout.epoch, answers: [], exchange: query.exchange)
+        if query.epoch == layout.epoch, replica.reader.objection == nil { reply.leads = context.leads(over: member) }
+        effects.append(.send(.contextReply(reply), to: member))
     }
 
-    /// Stops waiting for members, by correlation id and member, and answers the pages that wait for nobody now.
-    func endFlushes(_ now: Now, _ effects: inout Effects, where isOver: (UInt64, MemberNumber) -> Bool) {
-        for (place, flush) in flushes.enumerated() {
-            flushes[place].awaited = flush.awaited.filter { !isOver(flush.exchange, $0) }
-        }
-        let ended = flushes.filter { $0.awaited.isEmpty }
-        flushes.removeAll { $0.awaited.isEmpty }
-        for flush in ended {
-            flushed[flush.asker] = flush.page.listing
-            receive(flush.page, from: flush.asker, isFlushed: true, now, &effects)
-        }
+    func receive(_ reply: ContextReply, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        guard let flush = pending.first(where: { $0.flush.exchange == reply.exchange })?.flush else { return }
+        flush.receive(reply, from: member)
+        resume(now, &effects) { $0.flush === flush }
     }
 
-    /// Gives up on silent owners, and asks the others again, because a full connection drops messages.
+    /// The member will not reply. Its next incarnation numbers its listings anew.
+    func lose(_ member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        pending.removeAll { $0.asker == member }
+        flushed[member] = nil
+        for waiting in pending { waiting.flush.giveUp(on: member) }
+        resumeAll(now, &effects)
+    }
+
     func tick(_ now: Now, _ effects: inout Effects) {
-        endFlushes(now, &effects) { !view.isResponsive($1, now) }
-        for flush in flushes { ask(flush, &effects) }
+        resumeAll(now, &effects)
+        var asked: Set<UInt64> = []
+        for waiting in pending where asked.insert(waiting.flush.exchange).inserted { waiting.flush.ask(&effects) }
+    }
+
+    func timerFired(_ now: Now, _ effects: inout Effects) {
+        resume(now, &effects) { $0.nextLook.map { $0 <= now.monotonic } ?? false }
+    }
+
+    func resumeAll(_ now: Now, _ effects: inout Effects) { resume(now, &effects) { _ in true } }
+
+    /// Answers or refuses those of the chosen pages that need not wait any more.
+    private func resume(_ now: Now, _ effects: inout Effects, where isChosen: (Pending) -> Bool) {
+        for waiting in exchange(&pending, with: []) {
+            if let left = isChosen(waiting) ? advance(waiting, now, &effects) : waiting { pending.append(left) }
+        }
+        if let next = pending.compactMap(\.nextLook).min() { effects.append(.setTimer(.listings, at: next)) }
+    }
+
+    /// Returns the page if it still waits.
+    private func advance(_ waiting: Pending, _ now: Now, _ effects: inout Effects) -> Pending? {
+        let (page, asker, flush) = (waiting.page, waiting.asker, waiting.flush)
+        if let code = objection(to: page, now) {
+            answer(page, .refused(code), asker, &effects)
+            return nil
+        }
+        let age = now.monotonic - flush.began
+        if age < settings.repairTimeout, flush.awaited.contains(where: { view.isResponsive($0, now) }) {
+            return Pending(page: page, asker: asker, flush: flush)
+        }
+        flushed[asker] = flush
+        let verdict = flush.verdict(on: page)
+        // The asker has other owners to try, or else waits for `repairTimeout`.
+        let isLate = page.unlessInArrears ? age >= settings.hintAfter : age + age >= settings.repairTimeout
+        if verdict == .complete {
+            begin(page, of: asker, now, &effects)
+        } else if verdict == .tooFewOwners, flush.awaited.isEmpty || isLate && !page.unlessInArrears {
+            answer(page, .refused(.insufficientReplicas), asker, &effects)
+        } else if isLate {
+            answer(page, .refused(.notInSync), asker, &effects)
+        } else {
+            // Polling keeps this off the path of writes.
+            let pause = TimeSpan.microseconds(max(500, age.nanoseconds / 2_000))
+            return Pending(page: page, asker: asker, flush: flush, nextLook: now.monotonic + pause)
+        }
+        return nil
     }
 
     // MARK: Walking
+
+    private func begin(_ page: ListPage, of member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        guard var walk = ListingWalk(page, from: member, asked: now, store.entries) else {
+            return answer(page, .refused(.badRequest), member, &effects)
+        }
+        guard !walk.isTooWide else { return answer(page, .tooWide, member, &effects) }
+        walk.isClockAgreed = view.isClockAgreed
+        goOn(walk, now, &effects)
+    }
 
     private func goOn(_ walk: consuming ListingWalk, _ now: Now, _ effects: inout Effects) {
         var walk = walk

@@ -2,7 +2,8 @@
 // shows each key once. An owner that goes away, refuses or stays silent is followed by the next one. An owner that may lag is asked again
 // behind the other owners that are well. A page of several groups is asked for in parts, side by side (`WidePage`).
 //
-// What must hold: no page is refused because its owners may lag, or because members learn a layout one after the other.
+// What must hold: no page is refused because its owners only suspect that they lag, or because members learn a layout one after the
+// other. `ListingSource` says what an answered page has.
 
 import CoterieControl
 import CoterieNodeBase
@@ -50,7 +51,8 @@ final class Listings: RepairPart {
         switch message {
         case .listPage(let page): source.receive(page, from: member, now, &effects)
         case .listedPage(let listed): receive(listed, from: member, now, &effects)
-        case .contextReply(let reply): source.endFlushes(now, &effects) { $0 == reply.exchange && $1 == member }
+        case .contextReply(let reply): source.receive(reply, from: member, now, &effects)
+        case .contextQuery(let query): source.receive(query, from: member, &effects)
         default: preconditionFailure("\(message.kind) is no message of listings")
         }
         takeOwnAnswers(now, &effects)
@@ -67,12 +69,19 @@ final class Listings: RepairPart {
     /// A member has connected, or a layout is adopted.
     func unpark(_ now: Now, _ effects: inout Effects) {
         for listing in take(where: { $0.owner == nil }) { list(listing.page, for: listing.token, now, &effects) }
+        source.resumeAll(now, &effects)
+        takeOwnAnswers(now, &effects)
+    }
+
+    func timerFired(_ now: Now, _ effects: inout Effects) {
+        source.timerFired(now, &effects)
+        takeOwnAnswers(now, &effects)
     }
 
     /// The member will not answer what it was asked.
     func lose(_ member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         askOthers(now, &effects) { $0.owner == member }
-        source.endFlushes(now, &effects) { $1 == member }
+        source.lose(member, now, &effects)
         takeOwnAnswers(now, &effects)
     }
 
@@ -92,6 +101,7 @@ final class Listings: RepairPart {
     private func start(_ page: ListPage, for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
         let groups = page.groups
         guard groups.allSatisfy(layout.has) else { return effects.append(.listed(token, .refused(.badRequest))) }
+        guard page.r <= page.group.n else { return effects.append(.listed(token, .refused(.badQuorum))) }
         var page = page
         if page.listing == 0 {
             if !page.isContinued || newest == 0 { newest = view.node.nextCorrelationID() }

@@ -1,4 +1,4 @@
-// Mistakes in keeping the entries of secondary indexes.
+// Mistakes in listings, and in keeping the entries of secondary indexes.
 
 import CoterieHistory
 import CoteriePrimitives
@@ -8,6 +8,14 @@ extension PlantedBug {
     static let ofIndexes = [
         PlantedBug("staleEntry", .removingIndexEntries, .listings, within: 10, in: indexedPuts),
         PlantedBug("missingEntry", .addingIndexEntries, .listings, within: 10, in: indexedPuts),
+        PlantedBug("laggingListing", .currentListings, .listings, within: 10) { seed in
+            var plan = RunPlan(seed: seed)
+            (plan.faults.kinds, plan.faults.longest) = ([.partition], .seconds(3))
+            // A listing changes only when a key comes or goes, so there are many keys.
+            (plan.workload.keysPerType, plan.workload.skewness) = (100, 0)
+            (plan.workload.thinkTime, plan.workload.listingInterval) = (.milliseconds(50), .milliseconds(20))
+            return plan
+        },
     ]
 
     @Sendable private static func indexedPuts(_ seed: UInt64) -> RunPlan {

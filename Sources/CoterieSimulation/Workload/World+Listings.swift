@@ -1,5 +1,6 @@
 // Somebody lists buckets while all else goes on, a few items at a time, so that walks over keys begin and end anywhere. What comes
-// must be keys of the run, in their order. And in the end, when all owners hold the same, every bucket is listed whole, as doors
+// must be keys of the run, in their order, and `ListingLaw` holds it to the promise of a majority read.
+// In the end, when all owners hold the same, every bucket is listed whole, as listeners
 // do it: each key that is there once, and no other. So is its index: the terms of the values that a read shows, and no others.
 // And the owners' count of a Redis bucket is the number of its listed keys.
 
@@ -20,6 +21,8 @@ struct Listings {
         let node: Int
         /// It belongs to the listing of everything.
         let isOfAll: Bool
+        /// `History.position` when it was asked for.
+        let since: Int
     }
 
     /// A bucket that is listed whole.
@@ -77,7 +80,7 @@ extension World {
 
     private func ask(_ page: ListPage, at node: SimulatedNode, isOfAll: Bool) {
         let token = nextToken()
-        listings.asked[token] = Listings.Asked(page: page, node: node.index, isOfAll: isOfAll)
+        listings.asked[token] = Listings.Asked(page: page, node: node.index, isOfAll: isOfAll, since: history.position)
         feed(node, .list(token, page))
         settle(node)
     }
@@ -104,6 +107,20 @@ extension World {
             end(with: Violation(.listings, key: nil, records: [], fault))
         } else if asked.isOfAll {
             take(.items(items, next: next))
+        } else {
+            record(items, next, of: asked)
+        }
+    }
+
+    /// Enters into the history which keys of its range a page has.
+    private func record(_ items: [ListedPage.Item], _ next: ByteBuffer?, of asked: Listings.Asked) {
+        let page = asked.page
+        guard case .keys(let bucket) = page.question, plan.workload.embedding == nil else { return }
+        for key in keys where key.isIn(bucket) && !key.isReserved {
+            guard !key.bytes.isOrderedBefore(page.start), next.map(key.bytes.isOrderedBefore) ?? true,
+                newest.group(for: key, n: Int(page.group.n)) == page.group
+            else { continue }
+            history.sight(key, isListed: items.contains { $0.name == key.key }, since: asked.since)
         }
     }
 

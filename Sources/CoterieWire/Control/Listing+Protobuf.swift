@@ -24,6 +24,7 @@ extension ListPage: ProtobufConvertible {
             question: question, start: ByteBuffer(proto: proto.start), maxItems: narrow(proto.maxItems, "max_items"),
             unlessInArrears: proto.unlessInArrears)
         listing = proto.listing
+        r = try narrow(proto.r, "r")
         morePartitions = try proto.morePartitions.map { (number) throws(ProtobufError) in
             try PartitionIndex(proto: number)
         }
@@ -37,6 +38,7 @@ extension ListPage: ProtobufConvertible {
         (proto.partition, proto.n) = group.proto
         (proto.start, proto.maxItems) = (start.proto, UInt64(maxItems))
         (proto.unlessInArrears, proto.listing) = (unlessInArrears, listing)
+        proto.r = UInt64(r)
         proto.morePartitions = morePartitions.map(\.proto)
         switch question {
         case .count(let bucket): proto.count = bucket.proto

@@ -36,6 +36,8 @@ extension TestCluster {
         let token = newToken()
         feed(.list(token, page), to: self[node].member)
         settle()
+        // An owner that lacks a write waits for it before the page goes on.
+        if listed[token] == nil { pass(settings.hintAfter * 2) }
         return try #require(listed[token])
     }
 

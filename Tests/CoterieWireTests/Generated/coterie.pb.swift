@@ -1664,6 +1664,11 @@ nonisolated struct ProtoContextReply: Sendable {
 
   var exchange: UInt64 = 0
 
+  /// in the reply to a query without keys: the sender's replica serves, and the leads are all that it has
+  var isRead: Bool = false
+
+  var leads: [ProtoContextReply.Lead] = []
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated struct Answer: Sendable {
@@ -1688,6 +1693,32 @@ nonisolated struct ProtoContextReply: Sendable {
     init() {}
 
     fileprivate var _context: Data? = nil
+  }
+
+  nonisolated struct Lead: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    var partition: UInt64 = 0
+
+    var n: UInt64 = 0
+
+    /// set of dots that the asker may lack; none: the sender may have forgotten some
+    var events: Data {
+      get {_events ?? Data()}
+      set {_events = newValue}
+    }
+    /// Returns true if `events` has been explicitly set.
+    var hasEvents: Bool {self._events != nil}
+    /// Clears the value of `events`. Subsequent reads from it will return its default value.
+    mutating func clearEvents() {self._events = nil}
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+
+    fileprivate var _events: Data? = nil
   }
 
   init() {}
@@ -4675,7 +4706,7 @@ nonisolated extension ProtoContextQuery.Key: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension ProtoContextReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ContextReply"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}answers\0\u{1}exchange\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}answers\0\u{1}exchange\0\u{3}is_read\0\u{1}leads\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4686,6 +4717,8 @@ nonisolated extension ProtoContextReply: SwiftProtobuf.Message, SwiftProtobuf._M
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.answers) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.exchange) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isRead) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.leads) }()
       default: break
       }
     }
@@ -4701,6 +4734,12 @@ nonisolated extension ProtoContextReply: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.exchange != 0 {
       try visitor.visitSingularUInt64Field(value: self.exchange, fieldNumber: 3)
     }
+    if self.isRead != false {
+      try visitor.visitSingularBoolField(value: self.isRead, fieldNumber: 4)
+    }
+    if !self.leads.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.leads, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4708,6 +4747,8 @@ nonisolated extension ProtoContextReply: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.epoch != rhs.epoch {return false}
     if lhs.answers != rhs.answers {return false}
     if lhs.exchange != rhs.exchange {return false}
+    if lhs.isRead != rhs.isRead {return false}
+    if lhs.leads != rhs.leads {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4747,6 +4788,50 @@ nonisolated extension ProtoContextReply.Answer: SwiftProtobuf.Message, SwiftProt
   static func ==(lhs: ProtoContextReply.Answer, rhs: ProtoContextReply.Answer) -> Bool {
     if lhs.request != rhs.request {return false}
     if lhs._context != rhs._context {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoContextReply.Lead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoContextReply.protoMessageName + ".Lead"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}partition\0\u{1}n\0\u{1}events\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.partition) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.n) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self._events) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.partition != 0 {
+      try visitor.visitSingularUInt64Field(value: self.partition, fieldNumber: 1)
+    }
+    if self.n != 0 {
+      try visitor.visitSingularUInt64Field(value: self.n, fieldNumber: 2)
+    }
+    try { if let v = self._events {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoContextReply.Lead, rhs: ProtoContextReply.Lead) -> Bool {
+    if lhs.partition != rhs.partition {return false}
+    if lhs.n != rhs.n {return false}
+    if lhs._events != rhs._events {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -60,7 +60,7 @@ struct TransferBucket: Sendable {
 
     /// False also for a user who may not list.
     func seemsEmpty() async -> Bool {
-        var keys = bucket.keys(pageTimeout: pageTimeout).makeAsyncIterator()
+        var keys = bucket.keys(r: options.r, pageTimeout: pageTimeout).makeAsyncIterator()
         do { return try await keys.next() == nil } catch { return false }
     }
 
