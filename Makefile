@@ -119,11 +119,11 @@ BUILT := $(if $(filter $(COTERIE),$(BINARY)),release)
 
 # Under sudo, Swift is seldom on the path, and a build would leave files of root's in the checkout.
 install: $(if $(SUDO_USER),,$(BUILT))
-	Sources/Packaging/install "$(BINARY)" "$(PREFIX)" "$(DESTDIR)"
+	Sources/Runtime/Packaging/install "$(BINARY)" "$(PREFIX)" "$(DESTDIR)"
 
 package: $(BUILT)
 	@$(NEED) binutils
-	@Sources/Packaging/package "$(BINARY)" $(PRODUCTS)/packages
+	@Sources/Runtime/Packaging/package "$(BINARY)" $(PRODUCTS)/packages
 
 # Trying it
 
@@ -163,7 +163,7 @@ protobuf:
 	@$(NEED) protobuf-compiler
 	$(SCRIPTS)/generate-protobuf
 
-DIGESTS := Tests/CoterieSimulationTests/digests.txt
+DIGESTS := Tests/Lab/Simulation/digests.txt
 digests: release
 	$(COTERIE) sim digests > $(DIGESTS).new
 	mv $(DIGESTS).new $(DIGESTS)
@@ -196,12 +196,12 @@ else
 	@$(CHECKS) test '$(PART)' $(FLAGS)
 endif
 
+TESTED = $(shell tr -d ' \n' <Package.swift | grep -o 'tests."[A-Za-z]*' | cut -d'"' -f2) Fuzzing
 # The programs that a module's tests start.
 PROGRAM_CommandLine := coterie
 PROGRAM_FileDisk := coterie-dev
 debug-tests: toolchain $(call precompiled,O0)
-	@[ -d Tests/Coterie$(ONLY)Tests ] || { \
-	    echo "ONLY=$(ONLY) has no tests. These have:" $(patsubst Tests/Coterie%Tests,%,$(wildcard Tests/Coterie*Tests)) >&2; exit 1; }
+	@$(if $(filter $(ONLY),$(TESTED)),,echo "ONLY=$(ONLY) has no tests. These have: $(TESTED)" >&2; exit 1)
 	$(BUILD_DEBUG) coteriePackageTests
 	$(if $(PROGRAM_$(ONLY)),$(BUILD_DEBUG) $(PROGRAM_$(ONLY)))
 

@@ -58,22 +58,26 @@ let lua: [LinkerSetting] = ["lua5.1-cjson", "lua5.1-bitop", "lua5.1"].flatMap {
 
 /// A library target of ours. `uses` are our own modules, without the prefix.
 func module(
-    _ name: String, uses: [String] = [], _ external: [Target.Dependency] = [], exclude: [String] = []
+    _ name: String, at folder: String, uses: [String] = [], _ external: [Target.Dependency] = [], exclude: [String] = []
 ) -> Target {
     .target(
         name: "Coterie\(name)",
         dependencies: uses.map { .target(name: $0.hasPrefix("C_") ? String($0.dropFirst(2)) : "Coterie\($0)") }
             + external,
+        path: "Sources/\(folder)",
         exclude: exclude,
         swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : []))
 }
 
-/// The tests of a module, beside the same name under `Tests`.
-func tests(_ name: String, uses: [String], _ external: [Target.Dependency] = [], resources: [Resource] = []) -> Target {
+/// The tests of a module, in the folder under `Tests` that mirrors the module's.
+func tests(
+    _ name: String, at folder: String, uses: [String], _ external: [Target.Dependency] = [], resources: [Resource] = []
+) -> Target {
     .testTarget(
         name: "Coterie\(name)Tests",
         dependencies: uses.map { .target(name: $0.hasPrefix("C_") ? String($0.dropFirst(2)) : "Coterie\($0)") }
             + external,
+        path: "Tests/\(folder)",
         resources: resources,
         swiftSettings: unoptimised)
 }
@@ -111,99 +115,117 @@ let package = Package(
     ],
     targets: [
         // C: system zlib, its checksum by the processor, prefetching, and system calls that Swift's Glibc does not expose.
-        .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"]), .brew(["zlib"])]),
-        .systemLibrary(name: "CCoteriePrefetch"),
-        .target(name: "CCoterieSystem"),
-        .target(name: "CCoterieChecksum", dependencies: ["CZlib"]),
+        .systemLibrary(
+            name: "CZlib", path: "Sources/C/Zlib", pkgConfig: "zlib",
+            providers: [.apt(["zlib1g-dev"]), .brew(["zlib"])]),
+        .systemLibrary(name: "CCoteriePrefetch", path: "Sources/C/Prefetch"),
+        .target(name: "CCoterieSystem", path: "Sources/C/System"),
+        .target(name: "CCoterieChecksum", dependencies: ["CZlib"], path: "Sources/C/Checksum"),
         // All that touches the stack of the system's Lua, whose errors must not unwind through Swift.
-        .target(name: "CCoterieLua", linkerSettings: lua + [.linkedLibrary("m")]),
+        .target(name: "CCoterieLua", path: "Sources/C/Lua", linkerSettings: lua + [.linkedLibrary("m")]),
         // A target of its own, so that a new commit compiles one line.
-        .target(name: "CCoterieCommit", cSettings: [.define("COTERIE_COMMIT", to: "\"\(commit)\"")]),
+        .target(
+            name: "CCoterieCommit", path: "Sources/C/Commit",
+            cSettings: [.define("COTERIE_COMMIT", to: "\"\(commit)\"")]),
 
         // Pure: no IO, no clock, no randomness, no Foundation.
-        module("Primitives", uses: ["C_CZlib", "C_CCoterieChecksum", "C_CCoteriePrefetch"], [nioCore]),
-        module("Causality", uses: ["Primitives"], [nioCore]),
-        module("Types", uses: ["Primitives", "Causality"], [nioCore]),
-        module("RedisTypes", uses: ["Primitives", "Causality", "Types"], [nioCore]),
-        module("RedisCommands", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
-        module("Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
-        module("Protobuf", uses: ["Primitives"], [nioCore, protobuf]),
-        module("Ring", uses: ["Primitives", "Protobuf"], [nioCore], exclude: ["layout.proto"]),
-        module("Membership", uses: ["Primitives"], [nioCore]),
         module(
-            "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring"], [nioCore],
+            "Primitives", at: "Core/Primitives", uses: ["C_CZlib", "C_CCoterieChecksum", "C_CCoteriePrefetch"],
+            [nioCore]),
+        module("Causality", at: "Core/Causality", uses: ["Primitives"], [nioCore]),
+        module("Types", at: "Core/Types", uses: ["Primitives", "Causality"], [nioCore]),
+        module("RedisTypes", at: "Redis/Types", uses: ["Primitives", "Causality", "Types"], [nioCore]),
+        module(
+            "RedisCommands", at: "Redis/Commands", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
+        module("Laws", at: "Lab/Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
+        module("Protobuf", at: "Core/Protobuf", uses: ["Primitives"], [nioCore, protobuf]),
+        module("Ring", at: "Core/Ring", uses: ["Primitives", "Protobuf"], [nioCore], exclude: ["layout.proto"]),
+        module("Membership", at: "Core/Membership", uses: ["Primitives"], [nioCore]),
+        module(
+            "Wire", at: "Core/Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring"], [nioCore],
             exclude: ["control.proto", "coterie.proto"]),
-        module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore, deque]),
+        module("Storage", at: "Core/Storage", uses: ["Primitives", "C_CZlib"], [nioCore, deque]),
         // A node: six machines on a common vocabulary, and the router between them.
         module(
-            "NodeBase", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
+            "NodeBase", at: "Node/Base",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
             [nioCore, containers, deque]),
         module(
-            "Control", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeBase"],
+            "Control", at: "Node/Control",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeBase"],
             [nioCore, deque]),
         module(
-            "Replica", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control"],
+            "Replica", at: "Node/Replica",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control"],
             [nioCore, deque]),
         module(
-            "Coordinator",
+            "Coordinator", at: "Node/Coordinator",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore, deque, histogram]),
         module(
-            "Ordering",
+            "Ordering", at: "Node/Ordering",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore, deque]),
         module(
-            "Repair",
+            "Repair", at: "Node/Repair",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore, deque]),
         module(
-            "Feed",
+            "Feed", at: "Node/Feed",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore]),
         module(
-            "Replication",
+            "Replication", at: "Node/Machine",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
                 "Replica", "Coordinator", "Ordering", "Repair", "Feed", "RedisCommands",
             ], [nioCore]),
         module(
-            "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
+            "ClientMachine", at: "Client/Machine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
             [nioCore, deque]),
 
         // What clients saw, and judges of it.
-        module("History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
+        module("History", at: "Lab/History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         // The environment, simulated: production's machines and engines in virtual time, under faults.
         module(
-            "Simulation",
+            "Simulation", at: "Lab/Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "Replication", "RedisCommands", "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
         // Latency distributions, and the staleness that follows from them.
-        module("Latency", uses: ["Primitives"]),
+        module("Latency", at: "Core/Latency", uses: ["Primitives"]),
         // What quorums cost and give: models, papers, advice.
         module(
-            "Lab", uses: ["Primitives", "Ring", "Latency"], [.product(name: "HeapModule", package: "swift-collections")]
+            "Lab", at: "Lab/Models", uses: ["Primitives", "Ring", "Latency"],
+            [.product(name: "HeapModule", package: "swift-collections")]
         ),
 
         // Shells: sockets, files, clocks.
-        module("FileDisk", uses: ["Primitives", "Storage", "C_CCoterieSystem"], [nioCore]),
-        module("Transport", uses: ["Primitives", "Ring", "Wire", "Latency"], [nioCore, nioPosix, nioSSL, logging]),
+        module("FileDisk", at: "Runtime/FileDisk", uses: ["Primitives", "Storage", "C_CCoterieSystem"], [nioCore]),
         module(
-            "Credentials", uses: ["Transport"],
+            "Transport", at: "Runtime/Transport", uses: ["Primitives", "Ring", "Wire", "Latency"],
+            [nioCore, nioPosix, nioSSL, logging]),
+        module(
+            "Credentials", at: "Runtime/Credentials", uses: ["Transport"],
             [nioCore, embedded, nioSSL, x509, crypto, .product(name: "SwiftASN1", package: "swift-asn1")]),
         module(
-            "Access", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
+            "Access", at: "Protocols/Access", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
             [nioCore, logging, crypto, cryptoExtras]),
         module(
-            "Gateway", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
+            "Gateway", at: "Protocols/Gateway",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
             [nioCore, logging, deque]),
-        module("Scripting", uses: ["Primitives", "RedisCommands", "C_CCoterieLua"], [nioCore, crypto]),
-        module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
-            "HTTP",
+            "Scripting", at: "Redis/Scripting", uses: ["Primitives", "RedisCommands", "C_CCoterieLua"],
+            [nioCore, crypto]),
+        module(
+            "RiakConventions", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
+            [nioCore]),
+        module(
+            "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Access", "Gateway",
                 "RiakConventions", "Protobuf", "RedisTypes", "RedisCommands",
@@ -214,7 +236,7 @@ let package = Package(
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ]),
         module(
-            "Riak",
+            "Riak", at: "Protocols/Riak",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access", "Gateway", "RiakConventions",
                 "Protobuf",
@@ -222,14 +244,14 @@ let package = Package(
             [nioCore, nioPosix, logging, deque, protobuf],
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
-            "RESP",
+            "RESP", at: "Redis/RESP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport",
                 "Access", "Gateway", "Scripting",
             ],
             [nioCore, nioPosix, logging, deque]),
         module(
-            "Server",
+            "Server", at: "Runtime/Server",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "Replication", "Latency",
@@ -241,27 +263,30 @@ let package = Package(
                 .product(name: "Yams", package: "Yams"),
             ]),
         module(
-            "Client", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport"],
+            "Client", at: "Client/Client",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport"],
             [
                 nioCore, nioPosix, logging, tracing, deque,
                 .product(name: "Metrics", package: "swift-metrics"),
             ]),
         module(
-            "RedisTransfer", uses: ["Primitives", "Types", "RedisTypes", "RedisCommands", "Wire", "Client"], [nioCore]),
+            "RedisTransfer", at: "Redis/Transfer",
+            uses: ["Primitives", "Types", "RedisTypes", "RedisCommands", "Wire", "Client"], [nioCore]),
 
         // The command line, by audience.
         module(
-            "CommandSupport", uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "HTTP", "Server"],
+            "CommandSupport", at: "Tools/Support",
+            uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "HTTP", "Server"],
             [nioCore, nioPosix, http1, argumentParser, .product(name: "NIOTLS", package: "swift-nio")]),
         module(
-            "DataCommands",
+            "DataCommands", at: "Tools/Data",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
                 "RiakConventions", "FileDisk", "Server", "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser]),
         module(
-            "Backup",
+            "Backup", at: "Tools/Backup",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "FileDisk",
                 "Transport", "Access",
@@ -269,7 +294,7 @@ let package = Package(
                 "Client", "CommandSupport",
             ], [nioCore, http1, crypto]),
         module(
-            "OperatingCommands",
+            "OperatingCommands", at: "Tools/Operate",
             uses: [
                 "Backup",
                 "Primitives", "Types", "RedisTypes", "Ring", "Wire", "Latency", "FileDisk", "Transport", "Credentials",
@@ -279,7 +304,7 @@ let package = Package(
                 "DataCommands", "C_CCoterieSystem",
             ], [nioCore, http1, logging, argumentParser]),
         module(
-            "ExperimentCommands",
+            "ExperimentCommands", at: "Lab/Commands",
             uses: [
                 "Primitives", "Causality", "Types", "Laws", "Ring", "Wire", "Replication", "ClientMachine", "History",
                 "Simulation", "Latency", "Lab", "FileDisk", "Transport", "HTTP", "Riak", "RESP", "Server", "Client",
@@ -291,7 +316,7 @@ let package = Package(
                 .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
             ]),
         module(
-            "CommandLine",
+            "CommandLine", at: "Tools/CommandLine",
             uses: [
                 "Server", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
                 "C_CCoterieCommit",
@@ -299,7 +324,7 @@ let package = Package(
             [argumentParser]),
         .executableTarget(
             name: "coterie", dependencies: ["CoterieCommandSupport", "CoterieCommandLine", argumentParser],
-            swiftSettings: strict, linkerSettings: staticRuntime),
+            path: "Sources/Tools/coterie", swiftSettings: strict, linkerSettings: staticRuntime),
         .executableTarget(
             name: "CoterieReplay", dependencies: ["CZlib"], path: "Tests/CoterieReplay", swiftSettings: strict),
         .executableTarget(
@@ -310,22 +335,27 @@ let package = Package(
                 "CoterieReplication", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
                 "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
                 "CoterieOperatingCommands", "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
-            ], swiftSettings: strict, linkerSettings: staticRuntime),
+            ], path: "Sources/Lab/Dev", swiftSettings: strict, linkerSettings: staticRuntime),
 
-        // How many seeds the random tests take.
-        .target(name: "CoterieSeeds", path: "Tests/CoterieSeeds", swiftSettings: unoptimised),
-        tests("Primitives", uses: ["Primitives"], [nioCore]),
-        tests("Causality", uses: ["Primitives", "Causality"], [nioCore]),
-        tests("Types", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
-        tests("Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Laws", "Seeds"], [nioCore]),
-        tests("Ring", uses: ["Primitives", "Ring", "Seeds"], [nioCore]),
-        tests("Membership", uses: ["Primitives", "Membership"], [nioCore]),
+        // The repository's folder, and how many seeds the random tests take.
+        .target(name: "CoterieTestSupport", path: "Tests/Support/Common", swiftSettings: unoptimised),
+        tests("Primitives", at: "Core/Primitives", uses: ["Primitives"], [nioCore]),
+        tests("Causality", at: "Core/Causality", uses: ["Primitives", "Causality"], [nioCore]),
+        tests("Types", at: "Core/Types", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
         tests(
-            "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring", "Wire", "Seeds"],
+            "Laws", at: "Lab/Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Laws", "TestSupport"],
+            [nioCore]),
+        tests("Ring", at: "Core/Ring", uses: ["Primitives", "Ring", "TestSupport"], [nioCore]),
+        tests("Membership", at: "Core/Membership", uses: ["Primitives", "Membership"], [nioCore]),
+        tests(
+            "Wire", at: "Core/Wire",
+            uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring", "Wire", "TestSupport"],
             [nioCore, protobuf],
             resources: [.copy("golden.txt")]),
-        tests("Storage", uses: ["Primitives", "Storage", "Simulation", "FileDisk", "Seeds"], [nioCore]),
-        tests("FileDisk", uses: ["Primitives", "Storage", "FileDisk"], [nioCore]),
+        tests(
+            "Storage", at: "Core/Storage", uses: ["Primitives", "Storage", "Simulation", "FileDisk", "TestSupport"],
+            [nioCore]),
+        tests("FileDisk", at: "Runtime/FileDisk", uses: ["Primitives", "Storage", "FileDisk"], [nioCore]),
         // A store in memory and a bench for one machine, for the tests of the node.
         .target(
             name: "CoterieNodeTestSupport",
@@ -333,51 +363,54 @@ let package = Package(
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire", "CoterieStorage",
                 "CoterieNodeBase", "CoterieControl", "CoterieReplica", nioCore,
-            ], path: "Tests/CoterieNodeTestSupport", swiftSettings: unoptimised),
-        tests("NodeBase", uses: ["Primitives", "NodeBase"], [nioCore]),
+            ], path: "Tests/Support/Node", swiftSettings: unoptimised),
+        tests("NodeBase", at: "Node/Base", uses: ["Primitives", "NodeBase"], [nioCore]),
         tests(
-            "Control",
-            uses: ["Primitives", "Ring", "Wire", "Storage", "NodeBase", "Control", "NodeTestSupport", "Seeds"],
+            "Control", at: "Node/Control",
+            uses: ["Primitives", "Ring", "Wire", "Storage", "NodeBase", "Control", "NodeTestSupport", "TestSupport"],
             [nioCore]),
         tests(
-            "Replica",
+            "Replica", at: "Node/Replica",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica",
                 "NodeTestSupport",
             ], [nioCore]),
         tests(
-            "Coordinator",
+            "Coordinator", at: "Node/Coordinator",
             uses: [
                 "Primitives", "Causality", "Ring", "Wire", "NodeBase", "Control", "Replica", "Coordinator",
                 "NodeTestSupport",
             ], [nioCore, deque]),
-        tests("Ordering", uses: ["Primitives", "Types", "Wire", "NodeBase", "Ordering"], [nioCore]),
         tests(
-            "Repair",
+            "Ordering", at: "Node/Ordering", uses: ["Primitives", "Types", "Wire", "NodeBase", "Ordering"], [nioCore]),
+        tests(
+            "Repair", at: "Node/Repair",
             uses: [
                 "Primitives", "Causality", "Ring", "Wire", "NodeBase", "Control", "Replica", "Coordinator", "Repair",
                 "NodeTestSupport",
             ], [nioCore]),
         tests(
-            "Replication",
+            "Replication", at: "Node/Machine",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Repair", "Replication", "RedisCommands", "NodeTestSupport", "Seeds",
+                "Replica", "Coordinator", "Repair", "Replication", "RedisCommands", "NodeTestSupport", "TestSupport",
             ],
             [nioCore]),
         tests(
-            "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Seeds"],
+            "ClientMachine", at: "Client/Machine",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "TestSupport"],
             [nioCore]),
         tests(
-            "Transport",
+            "Transport", at: "Runtime/Transport",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Credentials"],
             [nioCore, nioPosix, logging, embedded]),
         tests(
-            "RedisCommands", uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Seeds"],
+            "RedisCommands", at: "Redis/Commands",
+            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "TestSupport"],
             [nioCore]),
-        tests("Scripting", uses: ["Primitives", "RedisCommands", "Scripting"], [nioCore]),
-        tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
+        tests("Scripting", at: "Redis/Scripting", uses: ["Primitives", "RedisCommands", "Scripting"], [nioCore]),
+        tests("Gateway", at: "Protocols/Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
         .target(
             name: "CoterieFakeNode",
@@ -385,62 +418,68 @@ let package = Package(
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire",
                 "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands",
-                "CoterieSeeds", nioCore, logging,
-            ], path: "Tests/CoterieFakeNode", swiftSettings: unoptimised),
-        tests("Access", uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode"], [nioCore]),
+                "CoterieTestSupport", nioCore, logging,
+            ], path: "Tests/Support/FakeNode", swiftSettings: unoptimised),
         tests(
-            "Riak",
+            "Access", at: "Protocols/Access",
+            uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode", "TestSupport"], [nioCore]
+        ),
+        tests(
+            "Riak", at: "Protocols/Riak",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access", "Gateway", "Riak",
-                "FakeNode",
+                "FakeNode", "TestSupport",
             ],
             [nioCore, logging, embedded],
             resources: [.copy("OtherClients"), .copy("PythonClient"), .copy("Transcripts")]),
         tests(
-            "RESP",
+            "RESP", at: "Redis/RESP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Access", "Gateway",
                 "RESP", "RedisCommands", "Scripting",
-                "FakeNode",
+                "FakeNode", "TestSupport",
             ],
             [nioCore, logging, embedded],
             resources: [.copy("Transcripts")]),
         tests(
-            "HTTP",
+            "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Latency", "Transport",
-                "RiakConventions", "Access", "Gateway", "HTTP", "FakeNode",
+                "RiakConventions", "Access", "Gateway", "HTTP", "FakeNode", "TestSupport",
             ],
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],
             resources: [.copy("Transcripts")]),
         tests(
-            "Client",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport", "Client"],
+            "Client", at: "Client/Client",
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport", "Client",
+                "TestSupport",
+            ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
                 .product(name: "MetricsTestKit", package: "swift-metrics"),
             ]),
         tests(
-            "Server",
+            "Server", at: "Runtime/Server",
             uses: [
                 "Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "HTTP", "Server",
                 "C_CCoterieSystem",
             ],
             [nioCore, nioPosix, logging, embedded]),
         tests(
-            "CommandLine",
+            "CommandLine", at: "Tools/CommandLine",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "History", "HTTP", "RESP", "Server", "Client",
                 "Latency", "Lab", "Simulation", "CommandSupport", "OperatingCommands", "ExperimentCommands",
-                "CommandLine", "RedisTypes", "RedisTransfer",
+                "CommandLine", "RedisTypes", "RedisTransfer", "TestSupport",
             ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing, .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
         tests(
-            "DataCommand",
+            "DataCommand", at: "Tools/Data",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Lab", "Transport",
                 "HTTP", "Server",
@@ -448,9 +487,10 @@ let package = Package(
             ],
             [nioCore, nioPosix, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(
-            "History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "History"], [nioCore]),
+            "History", at: "Lab/History",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "History", "TestSupport"], [nioCore]),
         tests(
-            "Backup",
+            "Backup", at: "Tools/Backup",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "HTTP", "Server",
                 "CommandSupport",
@@ -458,22 +498,23 @@ let package = Package(
             ],
             [nioCore]),
         tests(
-            "RedisTransfer",
+            "RedisTransfer", at: "Redis/Transfer",
             uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "RedisTransfer"],
             [nioCore]),
-        tests("Lab", uses: ["Primitives", "Ring", "Latency", "Lab"]),
+        tests("Lab", at: "Lab/Models", uses: ["Primitives", "Ring", "Latency", "Lab"]),
         tests(
-            "Simulation",
+            "Simulation", at: "Lab/Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
-                "ClientMachine", "History", "Simulation", "Latency", "Seeds",
+                "ClientMachine", "History", "Simulation", "Latency", "TestSupport",
             ], [nioCore, deque], resources: [.copy("digests.txt")]),
         tests(
-            "Scenario",
+            "Scenario", at: "Lab/Scenario",
             uses: [
-                "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "ExperimentCommands", "Seeds",
+                "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "ExperimentCommands",
+                "TestSupport",
             ]),
-        tests("Purity", uses: []),
+        tests("Purity", at: "Purity", uses: ["TestSupport"]),
         // It imports internals, so as a plain target it would break a release build without `-enable-testing`.
         .testTarget(
             name: "CoterieFuzzing",
@@ -481,9 +522,10 @@ let package = Package(
                 "CoteriePrimitives", "CoterieTypes", "CoterieRing", "CoterieWire", "CoterieStorage", "CoterieTransport",
                 "CoterieGateway", "CoterieHTTP", "CoterieRESP", "CoterieRiak", "CoterieFakeNode", nioCore, embedded,
                 logging,
-            ], path: "Tests/CoterieFuzzing", swiftSettings: unoptimised),
+            ], path: "Tests/Fuzzing/Targets", swiftSettings: unoptimised),
         .testTarget(
-            name: "CoterieFuzzingTests", dependencies: ["CoterieFuzzing", nioCore], exclude: ["findings.txt"],
+            name: "CoterieFuzzingTests", dependencies: ["CoterieFuzzing", nioCore], path: "Tests/Fuzzing/Findings",
+            exclude: ["findings.txt"],
             swiftSettings: unoptimised),
     ]
 )
@@ -500,6 +542,7 @@ if isFuzzed, let fuzzing = package.targets.firstIndex(where: { $0.name == "Coter
         name: package.targets[fuzzing].name, dependencies: dependencies, path: path, swiftSettings: strict)
     package.targets.append(
         .executableTarget(
-            name: "CoterieFuzzer", dependencies: ["CoterieFuzzing"], path: "Tests/CoterieFuzzer", swiftSettings: strict)
+            name: "CoterieFuzzer", dependencies: ["CoterieFuzzing"], path: "Tests/Fuzzing/Fuzzer", swiftSettings: strict
+        )
     )
 }

@@ -106,7 +106,7 @@ def swift_tests(identifiers: Iterable[str]) -> list[Check]:
 
 def simulator() -> list[Check]:
     runs = {
-        "digests": "digests --compare Tests/CoterieSimulationTests/digests.txt",
+        "digests": "digests --compare Tests/Lab/Simulation/digests.txt",
         "canaries": "canaries",
         "laws": f"laws --from {FIRST_SEED}",
     }

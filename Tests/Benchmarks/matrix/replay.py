@@ -37,7 +37,7 @@ def program() -> Path:
     if not binary.exists() or binary.stat().st_mtime < max(source.stat().st_mtime for source in sources):
         print("compiling the load generator", file=sys.stderr)
         binary.parent.mkdir(parents=True, exist_ok=True)
-        flags = ["-O", "-wmo", "-swift-version", "6", "-enforce-exclusivity=unchecked", "-I", ROOT / "Sources/CZlib"]
+        flags = ["-O", "-wmo", "-swift-version", "6", "-enforce-exclusivity=unchecked", "-I", ROOT / "Sources/C/Zlib"]
         subprocess.run([os.environ.get("SWIFTC", "swiftc"), *flags, *sources, "-o", binary], check=True)
     return binary
 
