@@ -175,7 +175,7 @@ let package = Package(
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore]),
         module(
-            "Replication", at: "Node/Machine",
+            "NodeMachine", at: "Node/Machine",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
@@ -192,7 +192,7 @@ let package = Package(
             "Simulation", at: "Lab/Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
-                "Replication", "RedisCommands", "ClientMachine", "History",
+                "NodeMachine", "RedisCommands", "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
         // Latency distributions, and the staleness that follows from them.
@@ -222,13 +222,13 @@ let package = Package(
             "Scripting", at: "Redis/Scripting", uses: ["Primitives", "RedisCommands", "C_CCoterieLua"],
             [nioCore, crypto]),
         module(
-            "RiakConventions", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
+            "API", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
             [nioCore]),
         module(
             "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Access", "Gateway",
-                "RiakConventions", "Protobuf", "RedisTypes", "RedisCommands",
+                "API", "Protobuf", "RedisTypes", "RedisCommands",
             ],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -238,7 +238,7 @@ let package = Package(
         module(
             "Riak", at: "Protocols/Riak",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access", "Gateway", "RiakConventions",
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access", "Gateway", "API",
                 "Protobuf",
             ],
             [nioCore, nioPosix, logging, deque, protobuf],
@@ -254,7 +254,7 @@ let package = Package(
             "Server", at: "Runtime/Server",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
-                "Replication", "Latency",
+                "NodeMachine", "Latency",
                 "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "Scripting",
                 "C_CCoterieSystem",
             ],
@@ -282,7 +282,7 @@ let package = Package(
             "DataCommands", at: "Tools/Data",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
-                "RiakConventions", "FileDisk", "Server", "Client", "CommandSupport",
+                "API", "FileDisk", "Server", "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser]),
         module(
@@ -306,7 +306,7 @@ let package = Package(
         module(
             "ExperimentCommands", at: "Lab/Commands",
             uses: [
-                "Primitives", "Causality", "Types", "Laws", "Ring", "Wire", "Replication", "ClientMachine", "History",
+                "Primitives", "Causality", "Types", "Laws", "Ring", "Wire", "NodeMachine", "ClientMachine", "History",
                 "Simulation", "Latency", "Lab", "FileDisk", "Transport", "HTTP", "Riak", "RESP", "Server", "Client",
                 "CommandSupport", "DataCommands", "OperatingCommands", "C_CCoterieSystem",
             ],
@@ -332,7 +332,7 @@ let package = Package(
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire", "CoterieStorage", "CoterieRedisCommands",
-                "CoterieReplication", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
+                "CoterieNodeMachine", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
                 "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
                 "CoterieOperatingCommands", "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
             ], path: "Sources/Lab/Dev", swiftSettings: strict, linkerSettings: staticRuntime),
@@ -390,11 +390,11 @@ let package = Package(
                 "NodeTestSupport",
             ], [nioCore]),
         tests(
-            "Replication", at: "Node/Machine",
+            "NodeMachine", at: "Node/Machine",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Repair", "Replication", "RedisCommands", "NodeTestSupport", "TestSupport",
+                "Replica", "Coordinator", "Repair", "NodeMachine", "RedisCommands", "NodeTestSupport", "TestSupport",
             ],
             [nioCore]),
         tests(
@@ -445,7 +445,7 @@ let package = Package(
             "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Latency", "Transport",
-                "RiakConventions", "Access", "Gateway", "HTTP", "FakeNode", "TestSupport",
+                "API", "Access", "Gateway", "HTTP", "FakeNode", "TestSupport",
             ],
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],
             resources: [.copy("Transcripts")]),
@@ -463,7 +463,7 @@ let package = Package(
         tests(
             "Server", at: "Runtime/Server",
             uses: [
-                "Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "HTTP", "Server",
+                "Primitives", "Ring", "Wire", "Storage", "NodeMachine", "Transport", "HTTP", "Server",
                 "C_CCoterieSystem",
             ],
             [nioCore, nioPosix, logging, embedded]),
@@ -505,13 +505,13 @@ let package = Package(
         tests(
             "Simulation", at: "Lab/Simulation",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
+                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeMachine",
                 "ClientMachine", "History", "Simulation", "Latency", "TestSupport",
             ], [nioCore, deque], resources: [.copy("digests.txt")]),
         tests(
             "Scenario", at: "Lab/Scenario",
             uses: [
-                "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "ExperimentCommands",
+                "Primitives", "Ring", "Wire", "NodeMachine", "History", "Simulation", "ExperimentCommands",
                 "TestSupport",
             ]),
         tests("Purity", at: "Purity", uses: ["TestSupport"]),

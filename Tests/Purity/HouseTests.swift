@@ -98,8 +98,8 @@ import Testing
     }
 
     @Test func aForbiddenArrowIsFound() {
-        let manifest = PackageManifest("module(\"Transport\", uses: [\"Wire\", \"Replication\"]),")
-        #expect(Rules.forbidden(in: manifest) == ["CoterieTransport -> CoterieReplication"])
+        let manifest = PackageManifest("module(\"Transport\", uses: [\"Wire\", \"NodeMachine\"]),")
+        #expect(Rules.forbidden(in: manifest) == ["CoterieTransport -> CoterieNodeMachine"])
     }
 
     @Test(arguments: [("Repair", "Coordinator"), ("Replica", "Gateway"), ("RESP", "Replica"), ("Client", "RedisTypes")])

@@ -14,7 +14,7 @@ struct Breach: Hashable, CustomStringConvertible {
 enum Rules {
     /// The six machines of a node, their vocabulary and their router.
     static let nodeModules = [
-        "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Feed", "Replication",
+        "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Feed", "NodeMachine",
     ].map {
         "Coterie\($0)"
     }
@@ -129,7 +129,7 @@ enum Rules {
         }
         // Neither the client, with all that it uses, nor one of the node's machines knows Redis' semantics.
         let client = ["Client", "ClientMachine", "Transport", "Wire", "Types"].map { "Coterie\($0)" }
-        for from in client + nodeModules.filter({ $0 != "CoterieReplication" })
+        for from in client + nodeModules.filter({ $0 != "CoterieNodeMachine" })
         where manifest.arrows[from]?.contains("CoterieRedisTypes") == true {
             found.append("\(from) -> CoterieRedisTypes")
         }

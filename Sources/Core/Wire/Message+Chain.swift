@@ -1,5 +1,5 @@
 // How members decide the next version of the layout: single-decree Paxos for each version. What must hold, and why, is
-// written down in LayoutChain.swift of CoterieReplication.
+// written down in LayoutChain.swift of CoterieControl.
 
 import CoteriePrimitives
 import NIOCore

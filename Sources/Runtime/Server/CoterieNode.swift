@@ -6,7 +6,7 @@ import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
 import CoterieRESP
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieScripting
 import CoterieStorage

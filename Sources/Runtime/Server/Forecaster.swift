@@ -3,7 +3,7 @@
 import CoterieHTTP
 import CoterieLatency
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import NIOCore
 import Synchronization

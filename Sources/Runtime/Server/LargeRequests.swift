@@ -4,7 +4,7 @@
 // take turns, and none has more than a quarter of the room. A client that does not take its answers is admitted nothing more.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieTransport
 import CoterieWire
 import DequeModule

@@ -8,7 +8,7 @@ import CCoterieSystem
 import CoterieHTTP
 import CoterieMembership
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTransport

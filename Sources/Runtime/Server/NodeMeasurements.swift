@@ -4,7 +4,7 @@ import CoterieAccess
 import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import DequeModule

@@ -3,7 +3,7 @@
 import CoterieHTTP
 import CoterieMembership
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 extension NodeStatus {

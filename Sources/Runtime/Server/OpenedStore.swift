@@ -2,7 +2,7 @@
 
 import CoterieFileDisk
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieStorage
 import Logging
 import NIOCore

@@ -3,7 +3,7 @@
 import CoterieCausality
 import CoterieHTTP
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

@@ -3,7 +3,7 @@
 // `ClientRequest.trace`. What other nodes do for a request is told by its receipt.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTransport
 import CoterieTypes

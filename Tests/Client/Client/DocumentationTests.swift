@@ -147,8 +147,8 @@ import Testing
         let text = try String(contentsOf: article, encoding: .utf8)
         let run = try [
             "DocumentationTests.swift", "BucketTests.swift", "ServiceTests.swift",
-            "../CoterieCommandLineTests/OrderedClientTests.swift",
-            "../CoterieCommandLineTests/SecureClusterTests.swift", "../CoterieCommandLineTests/WatchTests.swift",
+            "../../Tools/CommandLine/OrderedClientTests.swift",
+            "../../Tools/CommandLine/SecureClusterTests.swift", "../../Tools/CommandLine/WatchTests.swift",
         ]
         .map { try String(contentsOf: here.appending(path: $0), encoding: .utf8) }.joined()
         let blocks = text.components(separatedBy: "```swift\n").dropFirst()

@@ -3,7 +3,7 @@
 
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import Testing
 

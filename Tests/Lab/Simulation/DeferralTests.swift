@@ -1,7 +1,7 @@
 // With an allowance of a few bytes nearly every request is deferred: at its coordinator, or by an owner.
 
 import CoterieHistory
-import CoterieReplication
+import CoterieNodeMachine
 import Testing
 
 @testable import CoterieSimulation

@@ -1,6 +1,6 @@
 // Runs in which keys expire: they hold, and their checker has something to judge. COTERIE_SEEDS=n runs n times as many.
 
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTestSupport
 import Testing

@@ -1,7 +1,7 @@
 // Slots that are handed over all the time, under load and faults: INV 17 to 23 as clients see them.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import Testing
 
 @testable import CoterieSimulation

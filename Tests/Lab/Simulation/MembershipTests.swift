@@ -3,7 +3,7 @@
 
 import CoterieMembership
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import Testing
 

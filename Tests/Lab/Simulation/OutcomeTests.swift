@@ -9,7 +9,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 @testable import CoterieSimulation
 
 @Suite struct OutcomeTests {

@@ -8,7 +8,7 @@
 import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

@@ -1,7 +1,7 @@
 // Changes of plans: as text and back, and what they make of a plan.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

@@ -2,7 +2,7 @@
 // the last write: three machines on the log engine, and when one tells of it every byte of what it has written goes bad in turn.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieSimulation
 import CoterieStorage

@@ -3,7 +3,7 @@
 import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

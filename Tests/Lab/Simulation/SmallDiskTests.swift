@@ -1,7 +1,7 @@
 // Clusters on disks that their workload writes over several times.
 
 import CoterieHistory
-import CoterieReplication
+import CoterieNodeMachine
 import Testing
 
 @testable import CoterieSimulation

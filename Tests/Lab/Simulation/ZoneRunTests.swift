@@ -1,6 +1,6 @@
 // Writes with `local_quorum` keep to their asker's zone, and the run notices a rule of zones that is left out.
 
-import CoterieReplication
+import CoterieNodeMachine
 import Testing
 
 @testable import CoterieSimulation

@@ -1,7 +1,7 @@
 // Background work of a node keeps to its budget, and what it has no room for waits, is named, and comes (INV 30, 31).
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

@@ -4,7 +4,7 @@ import CoterieCausality
 import CoterieMembership
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTestSupport
 import CoterieStorage

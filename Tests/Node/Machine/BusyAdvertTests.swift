@@ -1,7 +1,7 @@
 // A busy owner advertises one stripe at a time, and none waits longer for that than it would for the tick.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

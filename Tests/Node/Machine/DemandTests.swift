@@ -1,7 +1,7 @@
 // A bounded counter on nodes: rights are shared among the owners, and go where they are asked for.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

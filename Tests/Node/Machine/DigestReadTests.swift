@@ -8,7 +8,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct DigestReadTests {
     private let names = (0 ..< 8).map { "k\($0)" }

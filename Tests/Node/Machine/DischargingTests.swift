@@ -10,7 +10,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct DischargingTests {
     /// Else the key would grow until it takes no more writes.

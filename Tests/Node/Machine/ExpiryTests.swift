@@ -3,7 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -1,6 +1,6 @@
 import CoterieCausality
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -1,7 +1,7 @@
 import CoterieCausality
 import CoterieMembership
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

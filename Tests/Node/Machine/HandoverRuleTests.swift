@@ -9,7 +9,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct HandoverRuleTests {
     /// INV 18: the owner has a write, its successor has not.

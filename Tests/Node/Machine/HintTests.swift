@@ -3,7 +3,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

@@ -1,7 +1,7 @@
 // Stored secondary indexes: what a query finds and reads, and that entries follow their objects wherever those go.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

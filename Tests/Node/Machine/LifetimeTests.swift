@@ -2,7 +2,7 @@
 
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -1,7 +1,7 @@
 // A listing shows a write that was acknowledged before it began, also at the owner that the write did not need, or it fails.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

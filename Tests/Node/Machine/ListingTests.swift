@@ -2,7 +2,7 @@
 // happens between two pages. The rules behind it are left out one at a time: then keys must be missing.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

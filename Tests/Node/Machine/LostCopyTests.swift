@@ -2,7 +2,7 @@
 // after that must still be at as many owners as it has counted.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

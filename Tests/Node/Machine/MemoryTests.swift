@@ -8,7 +8,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct MemoryTests {
     private let large = String(repeating: "x", count: 1_000)

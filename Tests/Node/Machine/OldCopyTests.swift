@@ -1,7 +1,7 @@
 // Data directories that are restored from copies older than deletes whose tombstones are gone (INV 13).
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

@@ -3,7 +3,7 @@
 import CoterieCausality
 import CoterieNodeBase
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

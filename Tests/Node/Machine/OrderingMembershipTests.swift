@@ -2,7 +2,7 @@
 // with the rule and without it. The owners are a, b and c, and a's slot moves to s.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

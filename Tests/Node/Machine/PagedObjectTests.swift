@@ -2,7 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

@@ -1,7 +1,7 @@
 // Work that comes round by itself keeps out of the way: of other nodes', and of a handover.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

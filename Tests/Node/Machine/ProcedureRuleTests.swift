@@ -2,7 +2,7 @@
 
 import CoteriePrimitives
 import CoterieRedisCommands
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieTypes
 import CoterieWire
 import NIOCore

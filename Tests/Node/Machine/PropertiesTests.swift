@@ -1,7 +1,7 @@
 // Which of an operator's overrides hold for a key.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

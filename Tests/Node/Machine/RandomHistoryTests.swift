@@ -4,7 +4,7 @@
 import CoterieCausality
 import CoterieMembership
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTestSupport
 import CoterieWire
@@ -87,7 +87,7 @@ private final class RandomRun {
     private func delete() {
         guard let node = anyUp(), let name = generator.pick(keys) else { return }
         let known = generator.chance(2, in: 3) ? history.seen[name] : nil
-        let token = cluster.ask(node, CoterieReplicationTests.delete(name, context: known?.context))
+        let token = cluster.ask(node, CoterieNodeMachineTests.delete(name, context: known?.context))
         history.attempts.append(
             Attempt(
                 key: name, value: nil, observed: known?.values ?? [], token: token, node: node,

@@ -9,7 +9,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct ReclaimPaceTests {
     private func cluster(_ change: (inout ReplicationSettings) -> Void = { _ in }) throws -> TestCluster {

@@ -8,7 +8,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct RoundTests {
     private func rounds(_ cluster: TestCluster) -> [UInt64] {

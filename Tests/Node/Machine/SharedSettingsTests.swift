@@ -1,7 +1,7 @@
 // An acknowledged change of a property, or of what is staged, is not lost.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

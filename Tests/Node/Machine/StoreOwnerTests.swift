@@ -7,7 +7,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct StoreOwnerTests {
     /// What member `starter` finds in a copy of `owner`'s store that lacks these metadata records.

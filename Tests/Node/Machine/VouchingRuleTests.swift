@@ -1,7 +1,7 @@
 // What a replica's word is worth (design, section 4, rules 11, 12 and 14): each rule is played with it and without it.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

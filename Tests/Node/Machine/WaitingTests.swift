@@ -2,7 +2,7 @@
 // time are read from the status. (Events and questions for the budget: StatusTests, BackgroundWorkTests.)
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

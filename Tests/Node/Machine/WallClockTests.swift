@@ -1,7 +1,7 @@
 // Wall clocks that are wrong: they decide nothing beyond what most members' clocks allow.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

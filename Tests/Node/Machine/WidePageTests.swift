@@ -1,7 +1,7 @@
 // Pages of many groups: each owner is asked once, and the answer is that of one owner with all groups.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

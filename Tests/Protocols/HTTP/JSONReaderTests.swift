@@ -1,7 +1,7 @@
 // A request's JSON is read as `JSONDecoder` reads it, but for what that would lose or take long for.
 
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import Foundation
 import NIOCore
 import Testing

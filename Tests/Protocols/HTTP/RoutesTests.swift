@@ -1,7 +1,7 @@
 import CoterieCausality
 import CoterieFakeNode
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -1,7 +1,7 @@
 // What RFC 9110 and RFC 9112 require, over a real connection.
 
 import CoterieFakeNode
-import CoterieRiakConventions
+import CoterieAPI
 import NIOCore
 import Testing
 

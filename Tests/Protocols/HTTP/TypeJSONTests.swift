@@ -1,7 +1,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import HTTPTypes
 import NIOCore

@@ -1,7 +1,7 @@
 // Which large request goes next, and what its wait costs it.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTransport
 import CoterieWire

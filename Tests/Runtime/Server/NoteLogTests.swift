@@ -1,7 +1,7 @@
 // Logs name members as commands do.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import Logging
 import Synchronization

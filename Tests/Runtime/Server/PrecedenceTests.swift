@@ -1,7 +1,7 @@
 // Flags over environment over file over defaults; and what follows from other settings.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieServer
 import CoterieStorage

@@ -1,7 +1,7 @@
 // The table itself: complete, without doubles, and its texts read back.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieServer
 import CoterieStorage

@@ -6,7 +6,7 @@ import CoterieCommandSupport
 import CoterieLab
 import CoterieLatency
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieServer
 import CoterieTransport

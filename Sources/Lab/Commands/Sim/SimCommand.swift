@@ -2,7 +2,7 @@
 
 import ArgumentParser
 import CoterieCommandSupport
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieSimulation
 
 struct SimCommand: AsyncParsableCommand {

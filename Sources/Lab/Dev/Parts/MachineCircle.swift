@@ -1,7 +1,7 @@
 // Three nodes' machines joined in place: what a request takes them, without sockets, clocks and waiting.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieSimulation
 import CoterieStorage

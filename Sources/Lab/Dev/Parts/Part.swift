@@ -5,7 +5,7 @@ import CoteriePrimitives
 import CoterieRESP
 import CoterieRedisCommands
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRiak
 import CoterieRing
 import CoterieSimulation

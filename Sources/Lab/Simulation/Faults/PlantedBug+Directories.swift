@@ -1,6 +1,6 @@
 // The mutants that runs with swapped, damaged and restored data directories must find.
 
-import CoterieReplication
+import CoterieNodeMachine
 
 extension PlantedBug {
     static let ofDirectories = [

@@ -1,6 +1,6 @@
 // Mistakes of the change feed.
 
-import CoterieReplication
+import CoterieNodeMachine
 
 extension PlantedBug {
     static let ofFeeds = [

@@ -1,7 +1,7 @@
 // Mistakes of ordered commands, each named after the rule that it leaves out.
 
 import CoterieHistory
-import CoterieReplication
+import CoterieNodeMachine
 
 extension PlantedBug {
     /// The rules whose absence random runs find soon. Each rule also has a directed schedule.

@@ -2,7 +2,7 @@
 
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 extension PlantedBug {

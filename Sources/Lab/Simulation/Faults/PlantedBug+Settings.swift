@@ -1,6 +1,6 @@
 // Mistakes in sharing what operators set.
 
-import CoterieReplication
+import CoterieNodeMachine
 
 extension PlantedBug {
     static let ofSettings = [

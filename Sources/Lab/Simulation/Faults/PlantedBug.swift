@@ -2,7 +2,7 @@
 // leaving out a rule of replicated types. `coterie sim canaries` looks for all of them.
 
 import CoterieHistory
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 /// One mistake.

@@ -2,7 +2,7 @@
 
 import CoterieClientMachine
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 

@@ -10,7 +10,7 @@ import CoterieHistory
 import CoterieMembership
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

@@ -2,7 +2,7 @@
 // know a new layout. Production's nodes in virtual time, so that a thousand of them fit into one process.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

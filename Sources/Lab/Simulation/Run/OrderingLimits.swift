@@ -3,7 +3,7 @@
 // order in such a run is counted as `exempt`, and is no failure.
 
 import CoterieHistory
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 

@@ -2,7 +2,7 @@
 
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 
 /// A verdict without its details.
 public enum RunOutcome: Hashable, Sendable, CustomStringConvertible {

@@ -1,7 +1,7 @@
 // The part of a plan that clients and faults make.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 extension RunPlan {

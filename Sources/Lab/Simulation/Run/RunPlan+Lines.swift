@@ -1,7 +1,7 @@
 // A plan as people read it: the cluster, its environment, what is asked of it and what happens to it.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 extension RunPlan {

@@ -1,7 +1,7 @@
 // The parts of a plan that concern ordered commands.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTypes
 

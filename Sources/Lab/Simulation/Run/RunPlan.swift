@@ -4,7 +4,7 @@
 import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

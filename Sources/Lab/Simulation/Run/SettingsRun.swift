@@ -6,7 +6,7 @@
 //   - **A refused change never shows.**
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 /// One seed of operators' changes.

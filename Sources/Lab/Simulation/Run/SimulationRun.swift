@@ -3,7 +3,7 @@
 import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 /// Simulates one seed.

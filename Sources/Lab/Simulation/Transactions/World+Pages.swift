@@ -7,7 +7,7 @@ import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

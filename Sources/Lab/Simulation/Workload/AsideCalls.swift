@@ -1,7 +1,7 @@
 // The requests of a workload that runs beside a plan's own, each to a node that is drawn at random.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieWire
 
 /// Owns the calls that wait for their answer.

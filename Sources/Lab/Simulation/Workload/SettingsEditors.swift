@@ -2,7 +2,7 @@
 // Nothing else uses that bucket or that node.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

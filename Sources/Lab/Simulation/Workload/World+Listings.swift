@@ -8,7 +8,7 @@ import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -2,7 +2,7 @@
 // for them (timers, connections, work on its way to the disk). Nothing here decides anything that production decides.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

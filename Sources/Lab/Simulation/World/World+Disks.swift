@@ -2,7 +2,7 @@
 // is performed on the simulated disk when that time is over. What is under way when a process ends is done in part.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieStorage
 import NIOCore
 

@@ -1,7 +1,7 @@
 // Members that join and leave: who is one, who may start, and who reaches whom, as production's shell and transport have it.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 

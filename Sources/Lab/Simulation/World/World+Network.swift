@@ -4,7 +4,7 @@
 import BasicContainers
 import CoterieClientMachine
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import DequeModule

@@ -1,7 +1,7 @@
 // The nodes' processes: they start, handle what came to them in ticks as production's event loop does, and end.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

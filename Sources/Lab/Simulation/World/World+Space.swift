@@ -5,7 +5,7 @@
 
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

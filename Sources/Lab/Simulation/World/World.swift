@@ -8,7 +8,7 @@ import BasicContainers
 import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieWire

@@ -11,7 +11,7 @@
 
 import CoterieLatency
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTransport
 import HTTPTypes
 import NIOCore

@@ -1,7 +1,7 @@
 // `/admin/staged`, `/admin/plan`: what is to become of the cluster's members, as JSON.
 
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 
 /// What is staged for one node. Of what is absent nothing is changed.

@@ -1,6 +1,6 @@
 // The rules of RFC 9112 for a request's head that the decoder leaves to the server: Host, transfer codings, persistence.
 
-import CoterieRiakConventions
+import CoterieAPI
 import HTTPTypes
 import NIOHTTP1
 

@@ -2,7 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import NIOCore
 

@@ -2,7 +2,7 @@
 
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import NIOCore
 

@@ -14,7 +14,7 @@
 // A type that a program has added itself is the bytes that it defines: {"base64": "…"}.
 
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import NIOCore
 

@@ -2,7 +2,7 @@
 
 import CoterieCausality
 import CoterieRedisTypes
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import NIOCore
 

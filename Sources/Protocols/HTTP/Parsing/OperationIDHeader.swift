@@ -1,6 +1,6 @@
 // `X-Coterie-Operation-Id`: the client's name for a write, sent again with each retry of it.
 
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import HTTPTypes
 

@@ -1,7 +1,7 @@
 // The query parameters of a request on a key (Riak's names and texts) as the request's options.
 
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieWire
 import HTTPTypes

@@ -1,6 +1,6 @@
 // The headers of a store that are kept with its value: type, charset, encoding, Cache-Control, user metadata, indexes, links.
 
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import CoterieWire
 import HTTPTypes

@@ -10,7 +10,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieRedisCommands
 import CoterieRedisTypes
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -9,7 +9,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import CoterieWire
 import NIOCore

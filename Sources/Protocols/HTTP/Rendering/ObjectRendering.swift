@@ -3,7 +3,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieTypes
 import HTTPTypes
 import NIOCore

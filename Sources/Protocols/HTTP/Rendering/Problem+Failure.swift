@@ -1,6 +1,6 @@
 // A node's failure as HTTP says it: the status of each stable code.
 
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieWire
 import HTTPTypes
 

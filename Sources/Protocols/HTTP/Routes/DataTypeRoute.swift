@@ -4,7 +4,7 @@ import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire

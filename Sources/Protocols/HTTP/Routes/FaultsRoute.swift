@@ -1,7 +1,7 @@
 // GET, PUT and DELETE of `/admin/faults`. Where faults are not allowed there is no such path.
 
 import CoterieGateway
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieTransport
 import HTTPTypes

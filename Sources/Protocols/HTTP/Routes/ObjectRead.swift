@@ -6,7 +6,7 @@
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieWire
 import HTTPTypes

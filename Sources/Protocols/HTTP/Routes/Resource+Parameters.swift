@@ -1,7 +1,7 @@
 // Which query parameters each resource takes. Any other is refused: a mistyped `ttl` or `sloppy` would change what a request does.
 
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 
 extension Resource {
     /// Riak ignores the parameters that a request has no use for, and its clients rely on that. So these pass on every path.

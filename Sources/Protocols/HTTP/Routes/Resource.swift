@@ -1,6 +1,6 @@
 // Which resource a path names, and which methods it has.
 
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import HTTPTypes
 import NIOCore

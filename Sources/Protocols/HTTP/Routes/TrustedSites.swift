@@ -4,7 +4,7 @@
 // at the node and then read as well (DNS rebinding); its requests have that name as Host, and are refused. An IP address
 // cannot be pointed elsewhere, so every address is accepted as a Host.
 
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import HTTPTypes
 

@@ -1,7 +1,7 @@
 // RpbBucketProps: a bucket's properties, by the names that HTTP has for them (`PropertiesJSON`).
 
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import NIOCore
 

@@ -2,7 +2,7 @@
 
 import CoteriePrimitives
 import CoterieProtobuf
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire

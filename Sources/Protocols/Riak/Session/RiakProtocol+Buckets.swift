@@ -2,7 +2,7 @@
 
 import CoterieGateway
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieWire
 import NIOCore

@@ -2,7 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -5,7 +5,7 @@ import CoterieAccess
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -3,7 +3,7 @@
 import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTransport
 import CoterieWire

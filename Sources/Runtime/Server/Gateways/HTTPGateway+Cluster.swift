@@ -2,7 +2,7 @@
 
 import CoterieHTTP
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import NIOCore

@@ -5,7 +5,7 @@ import CoterieCausality
 import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTransport

@@ -6,7 +6,7 @@ import CoterieHTTP
 import CoteriePrimitives
 import CoterieRESP
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRiak
 import CoterieRing
 import CoterieStorage

@@ -1,7 +1,7 @@
 // Rows whose values are words: names, levels, policies.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import Logging
 
 extension Setting {

@@ -1,7 +1,7 @@
 // One row of the table of settings: its names, what it takes, what it is for, and where it goes.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 
 /// One setting of a node.
 public struct Setting: Sendable {

@@ -1,7 +1,7 @@
 // The rows of section `background`: what all background work may cost, and how far it yields to requests.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 
 extension SettingsTable {
     static let background: [Setting] = [

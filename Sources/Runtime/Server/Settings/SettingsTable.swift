@@ -1,7 +1,7 @@
 // The one table that drives flags, environment, YAML, `--help-settings` and their errors. To add a setting, add a row.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTransport
 import CoterieWire

@@ -1,7 +1,7 @@
 // The options with which `coterie keys` asks a secondary index.
 
 import ArgumentParser
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieWire
 import NIOCore
 

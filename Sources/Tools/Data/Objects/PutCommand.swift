@@ -3,7 +3,7 @@
 import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
-import CoterieRiakConventions
+import CoterieAPI
 import CoterieServer
 import CoterieTypes
 import CoterieWire

@@ -6,7 +6,7 @@ import CoterieStorage
 import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 extension TestCluster {
     var layouts: [Layout] { (1 ... numbers.count).filter { self[$0].isUp }.map { self[$0].machine.layout } }

@@ -5,7 +5,7 @@ import CoterieRing
 import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct MemberChangeTests {
     // MARK: Joiners

@@ -8,7 +8,7 @@ import CoterieWire
 import Testing
 
 @testable import CoterieControl
-@testable import CoterieReplication
+@testable import CoterieNodeMachine
 
 @Suite struct NodeChainTests {
     /// A layout with one more bucket type, behind the newest that the node has.

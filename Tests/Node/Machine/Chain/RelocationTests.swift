@@ -1,7 +1,7 @@
 // Members that are started at other addresses (design, section 12).
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 import Testing

@@ -3,7 +3,7 @@
 import CoteriePrimitives
 import CoterieRedisCommands
 import CoterieRedisTypes
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

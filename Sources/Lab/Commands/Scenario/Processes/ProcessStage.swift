@@ -7,7 +7,7 @@ import CoterieCommandSupport
 import CoterieHistory
 import CoterieOperatingCommands
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieServer
 import CoterieSimulation

@@ -4,7 +4,7 @@
 // The format, with every name and its values, is explained in docs/reference/scenarios.md.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 /// Where a scenario can be played.

@@ -1,7 +1,7 @@
 // A scenario as a plan of the simulator: what the file says, and what the checkers must know of its faults.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 extension RunPlan {

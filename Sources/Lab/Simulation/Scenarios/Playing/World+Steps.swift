@@ -4,7 +4,7 @@ import CoterieCausality
 import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieTypes
 import CoterieWire

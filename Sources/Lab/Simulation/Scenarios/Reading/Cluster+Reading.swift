@@ -1,7 +1,7 @@
 // The sections `cluster` and `environment`.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
 

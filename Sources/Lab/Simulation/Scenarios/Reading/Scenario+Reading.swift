@@ -1,7 +1,7 @@
 // From a tree to a scenario, or to an error that says where and what.
 
 import CoteriePrimitives
-import CoterieReplication
+import CoterieNodeMachine
 import CoterieRing
 
 extension Scenario {
