@@ -1,6 +1,7 @@
 // Cuts a connection's bytes into frames: a length of four bytes, big-endian, which counts the code and the body; the
 // code; the body.
 
+import CoterieGateway
 import CoteriePrimitives
 import NIOCore
 
@@ -29,9 +30,6 @@ package struct FrameReader: Sendable {
     let maxBytes: Int
     private var buffer = ByteBuffer()
 
-    /// More than one read of a socket brings.
-    private static let longBytes = 1 << 20
-
     package init(maxBytes: Int) { self.maxBytes = maxBytes }
 
     /// Bytes that wait: whole frames, and the beginning of one.
@@ -56,8 +54,7 @@ package struct FrameReader: Sendable {
         guard let code = buffer.readInteger(as: UInt8.self), let body = buffer.readSlice(length: length - 1) else {
             return nil
         }
-        // Only the unread bytes count as held, so a few of them must not keep a long frame in memory.
-        if buffer.readerIndex > Self.longBytes { buffer = buffer.detached }
+        buffer.releaseReadBytes()
         return RiakFrame(code: code, body: body)
     }
 }

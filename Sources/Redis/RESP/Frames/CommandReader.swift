@@ -1,6 +1,7 @@
 // Cuts a connection's bytes into commands: arrays of byte strings (`*2\r\n$3\r\nGET\r\n$1\r\nk\r\n`), or lines of words, as people
 // type them.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
 import NIOCore
@@ -107,8 +108,7 @@ package struct CommandReader: Sendable {
         buffer.moveReaderIndex(forwardBy: length)
         // Nothing is held that is read: the channel uses its buffer again.
         if buffer.readableBytes == 0 { return buffer = ByteBuffer() }
-        // Only the unread bytes count as held, so a few of them must not keep a long command in memory.
-        if buffer.readerIndex > max(1 << 20, buffer.readableBytes) { buffer = buffer.detached }
+        buffer.releaseReadBytes()
     }
 
     private mutating func readLine() throws(ProtocolFault) -> ByteBuffer? {
