@@ -41,7 +41,7 @@ final class ClientRegistry: Sendable {
             let transaction = client.transaction
             let descriptor = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) { $0 }
             let unread = (session.handler as? RESPHandler)?.unreadBytes ?? 0
-            let unsent = (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+            let unsent = session.hold.unsentBytes
             let fields: KeyValuePairs<String, String> = [
                 "id": "\(client.id)", "addr": client.node.session.address, "laddr": local.map { "\($0)" } ?? "",
                 "fd": "\(descriptor ?? -1)", "name": String(buffer: client.name), "age": seconds(since: began),
