@@ -1,7 +1,8 @@
 // What a key's own object says about its list, or about a collection whose elements lie in pages (docs/internals/types.md).
 //
 // What must hold: **no page is forgotten.** Whoever takes a tree from a key, also a plain `SET`, writes a *leftover* in the same event. A
-// leftover outlasts all removals, and goes only with the tree's last page.
+// leftover outlasts all removals, and goes only with the tree's last page. A `SET` that was concurrent with the move into pages only
+// hides the tree, so the collection takes a hidden tree first.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -27,7 +28,23 @@ extension RedisUnion: LeavingPages {
         return writer.change
     }
 
-    package static func hasLeftovers(_ object: CausalObject) -> Bool { hasUnnamed(object, where: \.isLeftover) }
+    package static func hasLeftovers(_ object: CausalObject) -> Bool {
+        hasUnnamed(object, where: \.isLeftover) || takingHiddenTrees(of: object) != nil
+    }
+
+    /// The change that turns the trees behind another family into leftovers; nil if there are none.
+    package static func takingHiddenTrees(of object: CausalObject) -> TypeChange? {
+        guard hasUnnamed(object, where: \.isTree), let state = try? RedisState(object, .outline), state.isMixed else {
+            return nil
+        }
+        var change = TypeChange()
+        for each in state.live {
+            guard case .tree(let family, let id) = each.entry, family != state.family else { continue }
+            change.drops.append(each.dot)
+            change.payloads.append(RedisEntry.leftover(tree: id).encoded())
+        }
+        return change.drops.isEmpty ? nil : change
+    }
 
     /// The trees that the key names, also one that a concurrent `SET` hides.
     package static func trees(in object: CausalObject) -> [(family: RedisFamily, id: UInt64)] {
@@ -72,4 +89,7 @@ extension RedisState {
 extension Sibling {
     @inline(__always)
     var isLeftover: Bool { kind == RedisEntry.leftoverKind }
+
+    @inline(__always)
+    var isTree: Bool { kind == RedisEntry.treeKind }
 }

@@ -6,6 +6,7 @@ import CoterieRedisTypes
 import CoterieNodeMachine
 import CoterieRing
 import CoterieWire
+import NIOCore
 import Testing
 
 @Suite struct PageCollectionTests {
@@ -31,6 +32,20 @@ import Testing
         #expect(cluster.call(1, afterPlainSet ? plainSet("list", "v") : transaction(["DEL", "list"])).isStored)
         expectNoPages(in: cluster)
         #expect(cluster.databaseOwners.map { cluster[$0].machine.counters.pageCollections } == [2, 0, 0])
+    }
+
+    @Test func aSetThatRacesTheMoveIntoPagesLeavesNone() throws {
+        let cluster = try TestCluster(settings: .fastRounds(), types: BucketType.redisDatabases)
+        let owners = cluster.databaseOwners
+        cluster.part(owners[2])
+        var set = plainSet("list", "v")
+        set.options.w = .one
+        #expect(cluster.call(owners[2], set).isStored)
+        #expect(cluster.call(owners[0], transaction(["RPUSH", "list"] + (0 ..< 9).map(pageElement))).isStored)
+        #expect(cluster.pageCount > 9)
+        cluster.onSend = nil
+        expectNoPages(in: cluster)
+        #expect(cluster.call(1, transaction(["GET", "list"])).replies == [.bulk(ByteBuffer(string: "v"))])
     }
 
     @Test func theKeyMayBeOnDisk() throws {

@@ -202,6 +202,9 @@ package final class Execution {
     private func collect() throws(RESPError) {
         let key = records.terms.home
         guard records.isOrdered else { throw records.stop(.needsHolder) }
+        if let change = RedisUnion.takingHiddenTrees(of: try records.object(key)) {
+            try records.change(key) { _, _ in change }
+        }
         guard let (tree, isInUse) = RedisUnion.leftover(in: try records.object(key)) else { return }
         // A tree that names another owner was renamed while a plain write replaced this key.
         let pages = isInUse ? nil : try TreePages(tree, of: key, records)
