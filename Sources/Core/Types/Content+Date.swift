@@ -24,6 +24,7 @@ extension Content {
         let isTaken =
             object.isTombstone
             || object.siblings.contains { sibling in
+                if sibling.isRemovedRank { return true }
                 guard let before = Content.written(in: sibling.payload)?.startOfSecond, before >= second - 1_000
                 else { return false }
                 return before == second || (try? Content(decoding: sibling.payload))?.date?.milliseconds == second

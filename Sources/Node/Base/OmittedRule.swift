@@ -101,6 +101,8 @@ public enum OmittedRule: Hashable, Sendable, CaseIterable {
     case ranks
     /// A delete leaves the values that the deleted one hid.
     case deletingHidden
+    /// A delete or an expiry leaves no rank, so a value that had lost and arrives later is shown.
+    case keepingRemovedRanks
     /// An index query finds the terms of hidden values.
     case hidingTerms
 

@@ -57,14 +57,15 @@ extension TypeRule {
         case .siblings:
             return object.siblings.filter { Content.expires(in: $0.payload).map { $0 <= now } == true }.map(\.dot)
         case .lastWriterWins: return object.liveDots
-        case .typed: return KeyTTL(of: object).expired(in: object, at: now)
+        case .typed(let type): return KeyTTL(of: object).expired(in: object, type.ranked, at: now)
         }
     }
 
-    /// The object without what has expired, and without the marks of its TTL. **It must never be stored.**
+    /// The object without what has expired or was removed, and without the marks of its TTL. **It must never be stored.**
     package func unexpired(_ object: CausalObject, at now: WallTime) -> CausalObject {
+        let object = ranked?.withoutRemoved(object) ?? object
         if case .typed(let type) = self {
-            return type.takesTTL ? KeyTTL(of: object).unexpired(object, at: now) : object
+            return type.takesTTL ? KeyTTL(of: object).unexpired(object, type.ranked, at: now) : object
         }
         let expired = expired(in: object, at: now)
         if expired.isEmpty { return object }
@@ -76,7 +77,7 @@ extension TypeRule {
     /// Whether the key exists for a client at that time.
     package func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
         if case .typed(let type) = self { return type.isThere(object, at: time) }
-        return object.siblings.count > expired(in: object, at: time).count
+        return !unexpired(object, at: time).siblings.isEmpty
     }
 
     /// Whether the request's answer, or what it removes, depends on whether the key has expired. A plain write with a `KeyTTL` takes its

@@ -151,6 +151,15 @@ package enum TypeRule: Sendable {
         }
     }
 
+    /// Nil unless the type shows the highest ranked of concurrent values.
+    package var ranked: (any Ranked.Type)? {
+        switch self {
+        case .siblings: nil
+        case .lastWriterWins: LastWriterWins.self
+        case .typed(let type): type.ranked
+        }
+    }
+
     /// Nil unless replicas count the keys.
     package var counting: (any KeyCounting.Type)? {
         switch self {
@@ -229,16 +238,6 @@ package enum TypeRule: Sendable {
         case (.lastWriterWins, _): true
         case (.typed, .update(let bytes, _, _)): (try? traits(of: bytes).overwrites) ?? false
         case (.typed(let type), _): type.name == ReplicatedRegister.name
-        }
-    }
-
-    /// The values that a delete with this context would uncover (`LastWriterWins.outranked`).
-    package func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
-        switch self {
-        case .lastWriterWins: LastWriterWins.outranked(by: observed, in: object)
-        case .typed(let type) where type.name == ReplicatedRegister.name:
-            ReplicatedRegister.outranked(by: observed, in: object.withoutTTLMarks)
-        case .siblings, .typed: []
         }
     }
 

@@ -101,6 +101,8 @@ package final class Minting: NodePart {
         var event: CausalEvent?
         /// The update was applied before, or changes nothing.
         var isRepeat = false
+        /// A delete or an expiry has left the rank of its value.
+        var leavesRank = false
         var answer: ByteBuffer?
 
         var asRepeat: WriteOutcome { .applied(AppliedWrite(object, nil, encoded: object.encoded())) }
@@ -201,21 +203,22 @@ package final class Minting: NodePart {
     package func spend(upTo dot: Dot, in group: Group) { store.minter.spend(upTo: dot, in: group) }
 
     /// Writes a change that makes the object smaller as an event of this node. Nil if the change does not fit the object.
-    package func fold(_ change: TypeChange, over local: CausalObject, _ type: AnyReplicatedType, _ kept: KeptKey)
+    package func fold(_ change: TypeChange, over local: CausalObject, _ kept: KeptKey)
         throws(StorageFailure) -> AppliedWrite?
     {
         var change = change
+        let rule = view.rule(of: kept.key)
         // The new entries expire with those that they replace.
         let ttl = KeyTTL(of: local)
-        if let end = ttl.end {
+        if let end = ttl.end, !change.payloads.isEmpty {
             ttl.mark(&change, on: local, until: nil, at: WallTime(milliseconds: end.milliseconds - 1)) { true }
         }
         guard let event = try? change.event(on: local, first: store.minter.next(in: kept.group), observed: nil) else {
             return nil
         }
         var draft = Draft(object: local, run: event.run)
-        perform(event, on: &draft, over: local, type)
-        return try commit(draft, over: local, .typed(type), kept.group, kept.key)
+        perform(event, on: &draft, over: local, rule)
+        return try commit(draft, over: local, rule, kept.group, kept.key)
     }
 
     // MARK: Minting
@@ -258,7 +261,9 @@ package final class Minting: NodePart {
         let event = event(of: draft, minted: store.minter.mint(draft.run.count, in: group), over: local)
         var fresh = event.count == 1 || omits(.wholeRuns) ? store.clocks.list(of: event.dot) : event.run.dots
         // All that a delete covers must be everywhere before its tombstone goes, also what only its client had seen.
-        if object.isTombstone { fresh = store.clocks.unhandled(fresh, andNamedBy: object, in: group) }
+        if object.isTombstone || draft.leavesRank {
+            fresh = store.clocks.unhandled(fresh, andNamedBy: object, in: group)
+        }
         store.reportLeavings(of: object, rule, group, key)
         guard let alone = draft.event else {
             let encoded = object.encoded(in: &lastEncoded)
@@ -286,14 +291,14 @@ package final class Minting: NodePart {
             let expired = view.isClockAgreed ? rule.expired(in: local, at: now.wall) : []
             draft.isRepeat = expired.isEmpty
             if draft.isRepeat { return nil }
-            draft.object.drop(expired)
-            draft.object.write(dot: draft.run.first, payload: nil, observed: VersionVector())
+            remove(expired, observing: VersionVector(), &draft, intent)
             rule.settle(&draft.object)
         case .delete(let context, _):
             let context = context ?? VersionVector()
             if let other = try checkDelete(observing: context, over: local, intent) { return other }
-            if !omits(.deletingHidden) { draft.object.drop(rule.outranked(by: context, in: local)) }
-            draft.object.write(dot: draft.run.first, payload: nil, observed: context)
+            let hidden =
+                omits(.deletingHidden) ? nil : rule.ranked.map { RankedEntries(of: local, $0).outranked(by: context) }
+            remove(hidden ?? [], observing: context, &draft, intent)
             draft.discarded = rule.settle(&draft.object)
         case .update(let operation, let context, let id):
             let observed = intent.actsOn ?? context
@@ -319,7 +324,7 @@ package final class Minting: NodePart {
                 case .halts(let fault): return try outcome(of: fault)
                 }
             }
-            if let other = try update(operation, or: change, &draft, over: local, occasion, rule, intent.ttl) {
+            if let other = try update(operation, or: change, &draft, over: local, occasion, intent) {
                 return other
             }
             if draft.isRepeat { return nil }
@@ -348,7 +353,7 @@ package final class Minting: NodePart {
             isRanked = true
             // The put replaces all that is held, whether or not its client saw it.
             var unseen = 0
-            draft.object.siblings.visit { if !context.covers($0.dot) { unseen += 1 } }
+            draft.object.siblings.visit { if !context.covers($0.dot), !$0.isRemovedRank { unseen += 1 } }
             draft.discarded = max(0, unseen - rule.hidden(in: draft.object))
             observed.merge(draft.object.context)
         } else if view.isClockAgreed {
@@ -359,13 +364,40 @@ package final class Minting: NodePart {
         draft.object.write(dot: draft.run.first, payload: payload, observed: observed)
     }
 
+    /// Drops these dots, and those that the context covers.
+    private func remove(_ dots: [Dot], observing context: VersionVector, _ draft: inout Draft, _ intent: WriteIntent) {
+        let removal = removal(from: draft.object, intent) { context.covers($0) || dots.contains($0) }
+        draft.leavesRank = removal?.entry != nil
+        draft.object.drop(dots)
+        draft.object.drop(removal?.drops ?? [])
+        draft.object.write(dot: draft.run.first, payload: removal?.entry, observed: context)
+    }
+
+    /// See `RemovedRanks.removal`.
+    private func removal(from object: CausalObject, _ intent: borrowing WriteIntent, dropping isDropped: (Dot) -> Bool)
+        -> (drops: [Dot], entry: ByteBuffer?)?
+    {
+        guard let type = intent.rule.ranked, !omits(.keepingRemovedRanks), !omits(.deletingHidden) else { return nil }
+        return RemovedRanks(view, store.clocks).removal(from: object, type, in: intent.group, dropping: isDropped)
+    }
+
     private func update(
         _ operation: ByteBuffer, or change: TypeChange?, _ draft: inout Draft, over local: CausalObject,
-        _ occasion: Occasion, _ rule: TypeRule, _ ttl: TTL?
+        _ occasion: Occasion, _ intent: borrowing WriteIntent
     ) throws(Failure) -> WriteOutcome? {
+        let rule = intent.rule
         guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
         do throws(TypeFault) {
-            let change = if let change { change } else { try decide(operation, over: local, occasion, type, ttl) }
+            var change =
+                if let change { change } else { try decide(operation, over: local, occasion, type, intent.ttl) }
+            if let ranked = type.ranked, !change.drops.isEmpty,
+                !change.payloads.contains(where: { ranked.rank(ofValue: $0) != nil }),
+                let removal = removal(from: local, intent, dropping: change.drops.contains)
+            {
+                change.drops += removal.drops
+                // Marks and continuations name the dots that follow them.
+                if let entry = removal.entry { change.payloads.insert(entry, at: 0) }
+            }
             guard let event = try change.event(on: local, first: draft.run.first, observed: occasion.observed) else {
                 counters.repeatedUpdates += 1
                 draft.isRepeat = true
@@ -376,7 +408,7 @@ package final class Minting: NodePart {
                     "the update writes \(event.run.count) entries; at most \(limits.maxUpdateEntries) are allowed: make several updates of it"
                 )
             }
-            perform(event, on: &draft, over: local, type)
+            perform(event, on: &draft, over: local, rule)
             return nil
         } catch {
             return try outcome(of: error)
@@ -389,7 +421,11 @@ package final class Minting: NodePart {
     ) throws(TypeFault) -> TypeChange {
         guard type.takesTTL else { return try type.apply(operation, to: local, occasion) }
         let marks = KeyTTL(of: local)
-        let live = marks.unexpired(local, at: occasion.now)
+        let live = marks.unexpired(local, type.ranked, at: occasion.now)
+        var occasion = occasion
+        if let ranked = type.ranked, !marks.isEmpty || ranked.hasRemovedRank(local) {
+            occasion.greatestRank = RankedEntries(of: local, ranked).greatest
+        }
         var change = try type.apply(operation, to: live, occasion)
         let until = ttl.map { $0.deadline(from: occasion.now) ?? KeyTTL.never }
         marks.mark(&change, on: local, until: until, at: occasion.now) { live.isExcerpt || type.isThere(live) }
@@ -436,7 +472,7 @@ package final class Minting: NodePart {
     }
 
     private func perform(
-        _ event: CausalEvent, on draft: inout Draft, over local: CausalObject, _ type: AnyReplicatedType
+        _ event: CausalEvent, on draft: inout Draft, over local: CausalObject, _ rule: TypeRule
     ) {
         // A large object stays in memory, and must not keep the request's buffer there.
         let event = store.isLarge(local) ? event.detached : event
@@ -444,10 +480,10 @@ package final class Minting: NodePart {
         precondition(arrival == .applied, "the event of \(event.run) does not fit the object it was made of")
         let count = draft.object.siblings.count
         draft.run = event.run
-        draft.discarded = type.settle(&draft.object, since: local)
+        draft.discarded = rule.settle(&draft.object, since: local)
         if draft.object.siblings.count == count, store.isLarge(draft.object) {
             draft.event = store.isLarge(local) ? event : event.detached
-            if let order = type.hashOrdered, case let dropped = event.dropped.compactMap(local.sibling),
+            if let order = rule.hashOrdered, case let dropped = event.dropped.compactMap(local.sibling),
                 dropped.count == event.dropped.count
             {
                 draft.event?.droppedHashes = dropped.map { order.hash(of: $0) }
@@ -469,7 +505,8 @@ package final class Minting: NodePart {
     ) {
         guard merger.memory.isOn, !local.siblings.isEmpty, !local.isExcerpt,
             rule.isTyped
-                ? !draft.object.holds(draft.run.first) : max(draft.object.siblings.count, local.siblings.count) > 1
+                ? !(rule.ranked?.withoutRemoved(draft.object) ?? draft.object).holds(draft.run.first)
+                : max(draft.object.siblings.count, local.siblings.count) > 1
         else { return }
         merger.memory.remember(
             RememberedMerge(of: key, at: now.monotonic, event: draft.run.first, own: local, written: draft.object))

@@ -6,7 +6,7 @@ import NIOCore
 
 /// A key while its minter assigns a string to it.
 protocol Assignable {
-    /// The greatest rank of a live assignment of a string.
+    /// The greatest rank of an assignment of a string.
     var latestAssignment: HybridTime? { get }
     /// Writes what carries the key's TTL over to the next assignment, and returns the deadline.
     mutating func carryTTL() -> WallTime?

@@ -26,6 +26,7 @@ public struct RedisState: Sendable {
     /// Decodes what is selected, and enough else to tell the key's family and end: of what is not selected one entry at least, so that
     /// the key is still there when all that is selected is taken away. O(live dots) at worst.
     public init(_ object: CausalObject, _ selection: RedisSelection = .all) throws(TypeFault) {
+        let object = RedisUnion.withoutRemoved(object)
         // Of a string the outline is all but the notes that nobody needs.
         let isWhole = selection.names == nil && RedisUnion.possibleFamilies(in: object) != 0
         let names = NameTable(selection.names ?? [])
@@ -138,17 +139,6 @@ public struct RedisState: Sendable {
     }
 }
 
-/// Which of a cell's concurrent assignments is shown; among equal ones, that with the greatest dot. An ordered assignment has the rank of
-/// what it replaced, and loses a tie to a plain one that it has missed (design, section 10, rule 13).
-struct RedisPrecedence: Comparable {
-    private let rank: HybridTime
-    private let isPlain: Bool
-
-    init(_ rank: HybridTime, of dot: Dot) { (self.rank, isPlain) = (rank, !dot.replica.isOrdered) }
-
-    static func < (a: Self, b: Self) -> Bool { a.rank != b.rank ? a.rank < b.rank : b.isPlain && !a.isPlain }
-}
-
 /// What one cell holds: what was assigned last, and what was added to it.
 struct RedisReading {
     struct Assignment {
@@ -157,7 +147,7 @@ struct RedisReading {
         let time: HybridTime
         let until: WallTime?
 
-        var precedence: RedisPrecedence { RedisPrecedence(time, of: dot) }
+        var precedence: ValueRank { ValueRank(time, of: dot) }
     }
 
     private(set) var assignment: Assignment?

@@ -104,7 +104,8 @@ extension RedisUnion {
         if expired.isEmpty { return object }
         let rest = object.keeping(
             object.siblings.filter { sibling in
-                sibling.isNote || sibling.isAboutTTL || !expired.contains { $0.covers(sibling.dot) }
+                sibling.isNote || sibling.isAboutTTL || sibling.isRemovedRank
+                    || !expired.contains { $0.covers(sibling.dot) }
             })
         return rest.keeping(rest.siblings.filter { !isOrphanedFold($0, in: rest) })
     }

@@ -18,10 +18,10 @@ package struct RedisTable: Sendable {
     /// What is known of a field or a score while entries are read.
     private struct Cell {
         var added: Int128?
-        var assigned: RedisPrecedence?
+        var assigned: ValueRank?
 
         /// Takes an assignment; false if an earlier one is shown instead.
-        mutating func offer(_ precedence: RedisPrecedence) -> Bool {
+        mutating func offer(_ precedence: ValueRank) -> Bool {
             if let assigned, precedence < assigned { return false }
             assigned = precedence
             return true
@@ -48,10 +48,10 @@ package struct RedisTable: Sendable {
                 case nil: throw .malformed("a payload of the type redis: that of \(dot) holds no value")
                 case .membership: break
                 case .text(let start, let time):
-                    guard cells[number].offer(RedisPrecedence(time, of: dot)) else { continue }
+                    guard cells[number].offer(ValueRank(time, of: dot)) else { continue }
                     texts.put(page[slot].behind(head: start).payload, at: number)
                 case .score(let score, let time):
-                    if cells[number].offer(RedisPrecedence(time, of: dot)) { scores.put(score, at: number) }
+                    if cells[number].offer(ValueRank(time, of: dot)) { scores.put(score, at: number) }
                 case .tally(let sum, let origin):
                     let added = sum.units - (taken[origin]?.number.units ?? 0)
                     cells[number].added = (cells[number].added ?? 0) &+ added

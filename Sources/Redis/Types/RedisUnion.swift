@@ -83,7 +83,9 @@ public enum RedisUnion: ReplicatedType {
 
     @inline(__always)
     static func mayEnd(_ object: CausalObject) -> Bool {
-        hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.isAboutTTL || $0.isLeftover }
+        hasUnnamed(object) {
+            $0.kind == RedisEntry.endingKind || $0.isAboutTTL || $0.isLeftover || $0.isTree && object.siblings.count > 1
+        }
     }
 
     /// By itself, as `dropOrphans` is.
@@ -168,6 +170,12 @@ public enum RedisUnion: ReplicatedType {
             if object.context.covers(dot), !object.holds(dot) { orphans.append(sibling.dot) }
         }
         object.drop(orphans)
+    }
+}
+
+extension RedisUnion: Ranked {
+    package static func rank(ofValue payload: ByteBuffer) -> HybridTime? {
+        payload.withUnsafeReadableBytes { SoleString($0)?.time }
     }
 }
 

@@ -8,7 +8,7 @@ import NIOCore
 /// Collects what the operation drops and writes.
 struct RedisWriter: Assignable {
     /// Of the key, before the operation.
-    private let context: VersionVector
+    private let object: CausalObject
     private let occasion: Occasion
     /// What the operation has left of the key so far.
     private var state: RedisState
@@ -24,7 +24,7 @@ struct RedisWriter: Assignable {
     private(set) var removesSketch = false
 
     init(_ object: CausalObject, _ selection: RedisSelection, _ occasion: Occasion) throws(TypeFault) {
-        context = object.context
+        self.object = object
         self.occasion = occasion
         state = try RedisState(object, selection)
         // What is hidden behind another family, or has ended, is all taken away.
@@ -138,7 +138,7 @@ struct RedisWriter: Assignable {
     /// The context of a key that was never written is empty, and may arrive as none.
     private func hasSeenAll(changedBy operation: RedisOperation) -> Bool {
         let observed = occasion.observed ?? VersionVector()
-        guard case .take(let names, .set) = operation else { return observed.descends(context) }
+        guard case .take(let names, .set) = operation else { return observed.descends(object.context) }
         let named = NameTable(names.elements)
         return state.live.allSatisfy {
             if case .member(let member, _) = $0.entry, named.has(member) { observed.covers($0.dot) } else { true }
@@ -173,7 +173,7 @@ struct RedisWriter: Assignable {
         if !isOver, ttl.stranded.isEmpty { return ttl.until }
         let expired = ttl.expiredMarks(at: occasion.now)
         // The TTL may have been extended while this owner was away.
-        guard occasion.hasReadMajority || !isOver && expired.isEmpty else { throw .behind(context) }
+        guard occasion.hasReadMajority || !isOver && expired.isEmpty else { throw .behind(object.context) }
         take { each in
             if isOver || ttl.stranded.contains(where: { $0.dot == each.dot }) { return true }
             if case .sketchFolding(let entry) = each.entry, let anchor = entry.anchor(under: each.dot) {
@@ -243,14 +243,8 @@ struct RedisWriter: Assignable {
         assign(value, lifetime, occasion)
     }
 
-    var latestAssignment: HybridTime? {
-        var latest: HybridTime?
-        for each in state.live {
-            guard case .assigned(.string, _, let time, _, _) = each.entry else { continue }
-            latest = max(latest ?? time, time)
-        }
-        return latest
-    }
+    /// Also of a string that has expired or was removed, since a string that had lost to it may still arrive.
+    var latestAssignment: HybridTime? { RankedEntries(of: object, RedisUnion.self).greatest }
 
     mutating func carryTTL() -> WallTime? {
         let ttl = RedisTTL(state)
@@ -261,6 +255,7 @@ struct RedisWriter: Assignable {
     }
 
     mutating func write(_ value: ByteBuffer, at time: HybridTime, until: WallTime?) {
+        if RedisUnion.hasRemovedRank(object) { drops += RankedEntries(of: object, RedisUnion.self).removed }
         entries.append(.assigned(.string, value, at: time, until: until))
     }
 

@@ -24,7 +24,7 @@ struct SoleString {
     }
 
     @inline(__always)
-    fileprivate init?(_ payload: UnsafeRawBufferPointer) {
+    init?(_ payload: UnsafeRawBufferPointer) {
         guard payload.count >= start, payload[0] == 1 else { return nil }
         time = HybridTime(rawValue: payload.loadUnaligned(fromByteOffset: 2, as: UInt64.self).bigEndian)
         if payload[1] == RedisEntry.plainKind { return }

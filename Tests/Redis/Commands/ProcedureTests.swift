@@ -51,6 +51,19 @@ import Testing
         #expect(try perform("PING", watching: expiring).ending == .changed)
     }
 
+    @Test(arguments: [false, true]) func aWatchOverlooksThatARemovedRankGoes(isWrittenMeanwhile: Bool) throws {
+        let replica = ReplicaID(member: MemberNumber(2), incarnation: Incarnation(nonce: 1))
+        let rank = RemovedRank(ValueRank(HybridTime(milliseconds: 5), of: Dot(replica, 1)), round: 1)
+        var object = CausalObject()
+        object.write(dot: Dot(replica, 2), payload: rank.payload, observed: VersionVector())
+        owner.objects[owner.key("k")] = object
+        let watched = try watch("k")
+        object.write(dot: Dot(replica, 3), payload: nil, observed: object.context)
+        owner.objects[owner.key("k")] = object
+        if isWrittenMeanwhile { _ = try perform("SET k v", "DEL k") }
+        #expect(try perform("PING", watching: watched).ending == (isWrittenMeanwhile ? .changed : .done))
+    }
+
     @Test func anOrdinaryErrorLeavesTheOtherCommands() throws {
         let answer = try perform("SET k v", "LPUSH k a", "APPEND k w")
         #expect(answer.replies == [.ok, .error(.wrongType), .count(2)])

@@ -15,7 +15,7 @@ public enum ReplicatedRegister: ReplicatedType {
     public static func apply(
         _ value: ByteBuffer, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
-        let latest = object.siblings.lazy.compactMap { time(of: $0.payload) }.max()
+        let latest = occasion.greatestRank ?? object.siblings.lazy.compactMap { rank(ofValue: $0.payload) }.max()
         let payload = ByteBuffer(atMost: 9 + value.readableBytes) {
             $0.byte(1)
             $0.integer(occasion.rank(after: latest).rawValue)
@@ -33,15 +33,14 @@ public enum ReplicatedRegister: ReplicatedType {
         return reader.rest()
     }
 
+    public static func isThere(_ object: CausalObject) -> Bool { !withoutRemoved(object).siblings.isEmpty }
+
     /// The assignment that is shown.
-    package static func latest(in object: CausalObject) -> Sibling? { LastWriterWins.latest(in: object, time: time) }
+    package static func latest(in object: CausalObject) -> Sibling? { shownValue(of: object) }
+}
 
-    /// See `LastWriterWins.outranked`.
-    package static func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
-        LastWriterWins.outranked(by: observed, in: object, time: time)
-    }
-
-    static func time(of payload: ByteBuffer) -> HybridTime? {
+extension ReplicatedRegister: Ranked {
+    package static func rank(ofValue payload: ByteBuffer) -> HybridTime? {
         payload.getInteger(at: payload.readerIndex + 1, as: UInt64.self).map { HybridTime(rawValue: $0) }
     }
 }

@@ -49,38 +49,17 @@ public enum LastWriterWins: ReplicatedType {
         return try Content(of: latest)
     }
 
-    /// The sibling that is shown; nil where nothing is live.
-    public static func latest(in object: CausalObject) -> Sibling? {
-        latest(in: object, time: { Content.rank(in: $0) })
-    }
+    /// The sibling that is shown; nil where there is none.
+    public static func latest(in object: CausalObject) -> Sibling? { shownValue(of: object) }
 
     /// How many live contents the value leaves out.
-    public static func hidden(in object: CausalObject) -> Int { max(0, object.siblings.count - 1) }
-
-    /// The live dots that lose to a value which `observed` covers, ascending. A delete takes them too, or it would uncover them.
-    package static func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
-        outranked(by: observed, in: object, time: { Content.rank(in: $0) })
+    public static func hidden(in object: CausalObject) -> Int {
+        object.siblings.count < 2 ? 0 : max(0, withoutRemoved(object).siblings.count - 1)
     }
+}
 
-    static func outranked(
-        by observed: VersionVector, in object: CausalObject, time: (ByteBuffer) -> HybridTime?
-    ) -> [Dot] {
-        let ranks = object.siblings.map { precedence(of: $0, time: time) }
-        guard let seen = ranks.filter({ observed.covers($0.dot) }).max(by: { $0 < $1 }) else { return [] }
-        return ranks.filter { $0 < seen }.map(\.dot)
-    }
-
-    /// The sibling with the greatest precedence.
-    static func latest(in object: CausalObject, time: (ByteBuffer) -> HybridTime?) -> Sibling? {
-        if object.siblings.count == 1 { return object.siblings[0] }
-        return object.siblings.max { precedence(of: $0, time: time) < precedence(of: $1, time: time) }
-    }
-
-    private static func precedence(of sibling: Sibling, time: (ByteBuffer) -> HybridTime?)
-        -> (rank: HybridTime, plain: Int, dot: Dot)
-    {
-        (time(sibling.payload) ?? HybridTime(rawValue: 0), sibling.dot.replica.isOrdered ? 0 : 1, sibling.dot)
-    }
+extension LastWriterWins: Ranked {
+    package static func rank(ofValue payload: ByteBuffer) -> HybridTime? { Content.rank(in: payload) }
 }
 
 extension Content {
@@ -99,7 +78,9 @@ extension Content {
         func greatest(_ time: (ByteBuffer) -> HybridTime?) -> HybridTime? {
             var greatest: HybridTime?
             object.siblings.visit {
-                if let time = time($0.payload) { greatest = max(greatest ?? time, time) }
+                if let time = time($0.payload) ?? RemovedRank($0.payload)?.value.rank {
+                    greatest = max(greatest ?? time, time)
+                }
             }
             return greatest
         }

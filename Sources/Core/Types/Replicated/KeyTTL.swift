@@ -74,20 +74,22 @@ package struct KeyTTL {
         return generations.count == 1 && now.map { $0 < end } == true
     }
 
-    /// The live dots that have expired, with their marks; ascending. O(siblings) if there are any.
-    package func expired(in object: CausalObject, at now: WallTime) -> [Dot] {
+    /// The live dots that have expired, with their marks and the values that had lost to them; ascending. O(siblings) if there are any.
+    package func expired(in object: CausalObject, _ ranked: (any Ranked.Type)? = nil, at now: WallTime) -> [Dot] {
         let ended = generations.prefix { $0.until <= now }
         if ended.isEmpty { return [] }
         let covered = ended.reduce(VersionVector()) { $0.merged(with: $1.covered) }
         let (endedMarks, laterMarks) = (ended.flatMap(\.marks), generations[ended.count...].flatMap(\.marks))
-        return object.siblings.dots { covered.covers($0) && !laterMarks.contains($0) || endedMarks.contains($0) }
+        let expired = object.siblings.dots { covered.covers($0) && !laterMarks.contains($0) || endedMarks.contains($0) }
+        return ranked.map { RankedEntries(of: object, $0).withLosers(expired) } ?? expired
     }
 
     /// The object as clients and operations see it. **It must never be stored.**
-    package func unexpired(_ object: CausalObject, at now: WallTime) -> CausalObject {
+    package func unexpired(_ object: CausalObject, _ ranked: (any Ranked.Type)? = nil, at now: WallTime) -> CausalObject
+    {
         if isEmpty { return object }
         var rest = object
-        rest.drop(expired(in: object, at: now))
+        rest.drop(expired(in: object, ranked, at: now))
         return rest.withoutTTLMarks
     }
 

@@ -27,7 +27,7 @@ public struct PayloadSummary: Hashable, Sendable {
         case ReplicatedRegister.name:
             text = nil
             // An ordered assignment has only the rank of what it replaced.
-            written = sibling.dot.replica.isOrdered ? nil : ReplicatedRegister.time(of: sibling.payload)
+            written = sibling.dot.replica.isOrdered ? nil : ReplicatedRegister.rank(ofValue: sibling.payload)
         case ReplicatedCounter.name:
             text = (try? CounterEntry(sibling)).map(Self.text)
             written = nil

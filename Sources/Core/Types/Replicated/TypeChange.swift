@@ -49,6 +49,8 @@ public struct Occasion: Hashable, Sendable {
     package var hasRoomForID = true
     /// The identities of the key's other owners that can be reached, for a type that shares something out among them.
     package var otherOwners: [ReplicaID] = []
+    /// Of a register's key, where the object that the operation sees leaves out an expired value or holds a removed rank.
+    package var greatestRank: HybridTime?
     /// Only tests set it: an ordered assignment ranks like a plain one (against design, section 10, rule 13).
     package var ranksByClock = false
 

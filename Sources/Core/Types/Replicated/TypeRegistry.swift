@@ -24,6 +24,7 @@ public final class AnyReplicatedType: Sendable {
     package let removalRecording: (any RemovalRecording.Type)?
     package let leavingPages: (any LeavingPages.Type)?
     package let counting: (any KeyCounting.Type)?
+    package let ranked: (any Ranked.Type)?
     let summarizing: (any Summarizing.Type)?
     private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
@@ -74,6 +75,7 @@ public final class AnyReplicatedType: Sendable {
         removalRecording = type as? any RemovalRecording.Type
         leavingPages = type as? any LeavingPages.Type
         counting = type as? any KeyCounting.Type
+        ranked = type as? any Ranked.Type
         summarizing = type as? any Summarizing.Type
         inParts = type as? any SettlingInParts.Type
         (self.inspecting, self.applying) = (inspecting, applying)
@@ -175,7 +177,7 @@ public final class AnyReplicatedType: Sendable {
 
     /// See `ReplicatedType.isThere(_:at:)`.
     public func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
-        findingAt(takesTTL ? KeyTTL(of: object).unexpired(object, at: time) : object, time)
+        findingAt(takesTTL ? KeyTTL(of: object).unexpired(object, ranked, at: time) : object, time)
     }
 
     /// See `ReplicatedType.end(of:)`.

@@ -116,7 +116,7 @@ final class RoundKeeper: NodePart {
     func reached(_ round: UInt64, _ now: Now, _ effects: inout Effects) {
         view.rounds.pending = nil
         guard round > view.rounds.current else { return }
-        (view.rounds.current, view.rounds.since) = (round, now.monotonic)
+        view.rounds.reach(round, now)
         counters.rounds += 1
         events.append(.roundReached)
         step(now, &effects)

@@ -28,6 +28,19 @@ package struct Rounds: Equatable {
     /// When the current round was reached; nil: before this incarnation.
     package internal(set) var since: Instant?
 
+    /// When the last rounds up to the current one were reached, by this member's clock.
+    private var beginnings: [WallTime] = []
+
+    mutating func reach(_ round: UInt64, _ now: Now) {
+        beginnings = (round == current + 1 ? beginnings.suffix(Int(Self.rest)) : []) + [now.wall]
+        (current, since) = (round, now.monotonic)
+    }
+
+    /// The first round that is remembered to have begun after that time.
+    package func first(begunAfter time: WallTime) -> UInt64? {
+        beginnings.firstIndex { $0 > time }.map { current - UInt64(beginnings.count - 1 - $0) }
+    }
+
     /// Whether content that left a store in that round may have been overwritten everywhere since.
     func isTooOld(_ round: UInt64) -> Bool { current == 0 || round < current - 1 }
 

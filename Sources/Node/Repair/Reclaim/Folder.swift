@@ -186,6 +186,25 @@ final class Folder: RepairPart {
         layout.slot(of: member, in: group).map { $0 == layout.handover(in: group)?.slot } ?? true
     }
 
+    // MARK: Removed ranks
+
+    /// Drops the removed ranks of a key whose entry in the tombstones' queue has rested. The first owner does it, and the others watch.
+    /// - Returns: false if the key must be looked at again.
+    func dischargeRanks(of object: CausalObject, _ kept: KeptKey, _ effects: inout Effects) -> Bool {
+        guard let type = view.rule(of: kept.key).ranked, type.hasRemovedRank(object) else { return true }
+        let entries = RankedEntries(of: object, type)
+        // A later removal has queued the key again.
+        if entries.removals.contains(where: { $0.removed.round &+ 2 > view.rounds.current }) { return true }
+        // An event whose annotation all owners have lost is in no clock, and would never be advertised.
+        _ = replica.merger.handle(entries.removals.map(\.dot), of: kept.key, kept.group, &effects)
+        guard mayFold, layout.holders(of: kept.group).first == me,
+            !store.minter.isAhead(object.context, in: kept.group),
+            let change = RemovedRanks(view, clocks).discharge(of: entries, in: kept.group),
+            case .folded = write(change, over: object, kept, &effects)
+        else { return false }
+        return true
+    }
+
     // MARK: Folding
 
     /// What is handed back waits for no other owner.
@@ -203,7 +222,7 @@ final class Folder: RepairPart {
             let occasion = occasion(for: object, kept) ?? (isHandedBack ? alone : nil),
             let change = try? type.fold(object, occasion)
         {
-            return write(change, over: object, type, kept, &effects)
+            return write(change, over: object, kept, &effects)
         }
         if isHeldUp {
             guard Outage.isUrgent(object, foldedEntries: settings.foldedEntries, maxObjectBytes: limits.maxObjectBytes),
@@ -215,7 +234,7 @@ final class Folder: RepairPart {
                         minter: store.minter.identity, absent: absent, nextOrdered: nextOrdered(in: group),
                         isSettled: isSettled))
             else { return .waits }
-            return write(change, over: object, type, kept, &effects)
+            return write(change, over: object, kept, &effects)
         }
         // An event whose annotation all owners have lost is in no clock, and would never be settled.
         _ = replica.merger.handle(object.liveDots, of: kept.key, group, &effects)
@@ -240,14 +259,10 @@ final class Folder: RepairPart {
         test: (Dot) -> Bool, advertisedIn: UInt64
     )? {
         let (group, known) = (kept.group, clocks[kept.group])
-        var (advertised, advertisedIn) = ([known.durable], view.rounds.current)
-        for owner in layout.holders(of: group) where owner != me && !absent.contains(owner) {
-            guard let heard = known.heard[owner], heard.clock.isSubset(of: known.clock),
-                heard.pending.isSubset(of: known.clock)
-            else { return nil }
-            advertised.append(heard.clock)
-            advertisedIn = min(advertisedIn, heard.round)
-        }
+        let others = layout.holders(of: group).filter { $0 != me && !absent.contains($0) }
+        guard let adverts = known.caughtUpAdverts(of: others) else { return nil }
+        let advertised = [known.durable] + adverts.map(\.clock)
+        let advertisedIn = adverts.map(\.round).reduce(view.rounds.current, min)
         let open = replica.acceptors[group]?.unapplied?.base.first { $0.key == kept.key }?.context
         return ({ dot in advertised.allSatisfy { $0.contains(dot) } && open?.covers(dot) != false }, advertisedIn)
     }
@@ -278,11 +293,11 @@ final class Folder: RepairPart {
 
     /// An owner that misses the message gets the fold by anti-entropy.
     private func write(
-        _ change: TypeChange, over object: CausalObject, _ type: AnyReplicatedType, _ kept: KeptKey,
+        _ change: TypeChange, over object: CausalObject, _ kept: KeptKey,
         _ effects: inout Effects
     ) -> Outcome {
         do throws(StorageFailure) {
-            guard let write = try replica.writer.fold(change, over: object, type, kept) else { return .nothing }
+            guard let write = try replica.writer.fold(change, over: object, kept) else { return .nothing }
             counters.folds += 1
             replica.barriers.request()
             var message = repair(of: kept.key, in: kept.group, write.encoded, round: view.rounds.current)

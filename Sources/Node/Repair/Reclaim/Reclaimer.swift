@@ -15,6 +15,7 @@ import CoteriePrimitives
 import CoterieReplica
 import CoterieRing
 import CoterieStorage
+import CoterieTypes
 import NIOCore
 
 /// Owns the tombstones that are on their way out, and the timer of all reclaiming.
@@ -199,7 +200,7 @@ final class Reclaimer: RepairPart {
     /// A tombstone is what tells a watcher of a delete, so its rest begins when the feed's oldest cursor has passed it. The round is
     /// rounded up, so that a long feed takes few queues.
     private func startOfRest(of tombstone: Tombstone) -> UInt64 {
-        guard feedChanges > 0, !omits(.keepingTombstonesForFeeds),
+        guard feedChanges > 0, !tombstone.isOfRemovedRanks, !omits(.keepingTombstonesForFeeds),
             let feed = view.properties.feed(of: ObjectKey(stored: tombstone.key).prefixes.bucket), feed.isOn
         else { return view.rounds.current }
         let step = max(1, feed.rounds / 16)
@@ -229,9 +230,12 @@ final class Reclaimer: RepairPart {
         _ result: ReadResult, of tombstone: Tombstone, _ key: ObjectKey, isOvertaken: Bool, _ effects: inout Effects
     ) {
         if isOvertaken { return tombstones.putBack(tombstone) }
-        guard let object = read(result, key, &effects), service == .serving,
-            object.isTombstone && object.context == tombstone.context || omits(.exactState)
-        else { return }
+        guard let object = read(result, key, &effects), service == .serving else { return }
+        if tombstone.isOfRemovedRanks {
+            let isDone = folder.dischargeRanks(of: object, KeptKey(group: tombstone.group, key: key), &effects)
+            return isDone ? () : tombstones.putBack(tombstone)
+        }
+        guard object.isTombstone && object.context == tombstone.context || omits(.exactState) else { return }
         guard layout.handover(in: tombstone.group) == nil, isEverywhere(tombstone) else {
             return tombstones.putBack(tombstone)
         }
@@ -295,9 +299,12 @@ final class Reclaimer: RepairPart {
 
     private func look(at result: ReadResult, of key: ObjectKey, _ group: Group, _ now: Now, _ effects: inout Effects) {
         guard let object = read(result, key, &effects) else { return }
-        guard object.isTombstone else { return found(object, group, key, now) }
-        guard tombstones.walk?.findsTombstones == true else { return }
+        if !object.isTombstone { found(object, group, key, now) }
+        guard tombstones.walk?.findsTombstones == true,
+            object.isTombstone || view.rule(of: key).ranked?.hasRemovedRank(object) == true
+        else { return }
         guard layout.handover(in: group) == nil else { return tombstones.leaveToNextVersion() }
+        guard object.isTombstone else { return tombstones.found(Tombstone(ofRemovedRanks: key, in: group)) }
         tombstones.found(Tombstone(group: group, key: key.bytes, context: object.context))
         // A record that could not be read at the start may have named events that the clock lacks since. No other owner may be able to
         // bring them, and it is enough that the tombstone covers them.

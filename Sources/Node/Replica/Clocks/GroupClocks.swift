@@ -108,6 +108,14 @@ package struct GroupClocks {
             && others.allSatisfy { hasTold($0, of: context) }
     }
 
+    /// The last adverts of these owners; nil unless each has sent one, and all that it names is here.
+    package func caughtUpAdverts(of owners: [MemberNumber]) -> [HeardClock]? {
+        let adverts = owners.compactMap { heard[$0] }.filter {
+            $0.clock.isSubset(of: clock) && $0.pending.isSubset(of: clock)
+        }
+        return adverts.count == owners.count ? adverts : nil
+    }
+
     /// Whether that owner has advertised the last event of each entry.
     package func hasTold(_ owner: MemberNumber, of context: VersionVector) -> Bool {
         heard[owner]?.clock.hasLastDots(of: context) == true

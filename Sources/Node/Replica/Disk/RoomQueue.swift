@@ -24,7 +24,7 @@ package struct RoomDemand {
     ///   - isPatched: only the change is written, as a rule.
     ///   - entries: the changes of its index entries.
     init(_ object: CausalObject, over own: CausalObject, _ rule: TypeRule, isPatched: Bool, entries: [Change]) {
-        var isDeleted = object.siblings.isEmpty
+        var isDeleted = (rule.ranked?.withoutRemoved(object) ?? object).siblings.isEmpty
         if case .typed(let type) = rule { isDeleted = !object.isExcerpt && !type.isThere(object) }
         let (payloadBytes, entryBytes) = (object.payloadBytes, entries.entryBytes)
         let growth = payloadBytes - own.payloadBytes + entryBytes.growth

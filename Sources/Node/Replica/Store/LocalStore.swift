@@ -284,7 +284,8 @@ package final class LocalStore: NodePart {
         try engine.put(
             object, encoded, by: event, note: note, with: entries.changes(storing: object, key, group), group, key.bytes
         ) { view.rule(of: key).hashOrdered }
-        if let type = view.rule(of: key).counting { tallies.replaced(stored, by: object, of: key, group, type) }
+        let rule = view.rule(of: key)
+        if let type = rule.counting { tallies.replaced(stored, by: object, of: key, group, type) }
         clocks.handle(fresh, of: key.bytes, in: group)
         recordReturn(of: fresh, in: group)
         changed(key, to: .object(object))
@@ -292,6 +293,10 @@ package final class LocalStore: NodePart {
         lost.remove(key)
         if object.isTombstone {
             events.append(.tombstoneStored(Tombstone(group: group, key: key.bytes, context: object.context)))
+        } else if let type = rule.ranked, type.hasRemovedRank(object),
+            RankedEntries(of: object, type).removals.contains(where: { !stored.holds($0.dot) })
+        {
+            events.append(.tombstoneStored(Tombstone(ofRemovedRanks: key, in: group)))
         }
     }
 

@@ -14,4 +14,11 @@ package struct Tombstone: Equatable {
     package init(group: Group, key: ByteBuffer, context: VersionVector) {
         (self.group, self.key, self.context) = (group, key, context)
     }
+
+    /// Stands for the key's removed ranks, which rest as a tombstone does before an event drops them.
+    package init(ofRemovedRanks key: ObjectKey, in group: Group) {
+        self.init(group: group, key: key.bytes, context: VersionVector())
+    }
+
+    package var isOfRemovedRanks: Bool { context.isEmpty }
 }

@@ -132,6 +132,7 @@ extension ReplicaReport {
         context = object.context.lastDots.map { Seen(event: EventName($0, layout)) }
         contextText = CausalContext(object.context, of: key).text
         let shown = Self.shown(of: object, type)
+        let visible = type.ranked?.withoutRemoved(object) ?? object
         liveCount = object.siblings.count
         live = object.siblings.prefix(Self.maxLive).map { sibling in
             if sibling.isTTLMark {
@@ -141,13 +142,18 @@ extension ReplicaReport {
                     says: deadline.map { "expires at \(HTTPDate.iso8601($0))" } ?? "never expires",
                     bytes: sibling.payload.readableBytes, written: nil, isShown: true)
             }
+            if type.ranked != nil, sibling.isRemovedRank {
+                return Live(
+                    event: EventName(sibling.dot, layout), says: "deleted, and hides older values",
+                    bytes: sibling.payload.readableBytes, written: nil, isShown: true)
+            }
             let summary = PayloadSummary(of: sibling, type: type)
             return Live(
                 event: EventName(sibling.dot, layout), says: summary.text ?? says(sibling, type),
                 bytes: sibling.payload.readableBytes, written: summary.written.map { HTTPDate.iso8601($0.wall) },
-                isShown: shown.map { $0 == sibling.dot } ?? true)
+                isShown: shown.map { $0 == sibling.dot } ?? visible.holds(sibling.dot))
         }
-        guard !object.siblings.isEmpty else { return }
+        guard !visible.siblings.isEmpty else { return }
         value = Self.value(of: object, type, datatype)
     }
 

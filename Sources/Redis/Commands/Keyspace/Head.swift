@@ -17,7 +17,7 @@ struct Head {
     init(_ key: ObjectKey, _ records: Records) throws(RESPError) {
         let (stored, now) = (try records.object(key), records.terms.occasion.now)
         guard records.terms.isClockAgreed || RedisUnion.end(of: stored) == nil else { throw records.stop(.needsClock) }
-        let object = RedisUnion.withoutExpiredAdditions(stored, at: now)
+        let object = RedisUnion.withoutExpiredAdditions(RedisUnion.withoutRemoved(stored), at: now)
         let state = try records.decoding { () throws(TypeFault) in try RedisState(object, .outline) }
         self.key = key
         (self.object, self.state) = state.isThere(at: now) ? (object, state) : (CausalObject(), nil)

@@ -1,4 +1,4 @@
-// What `WATCH` remembers of a key. It errs only towards "changed": work in the background that writes to the key counts too.
+// What `WATCH` remembers of a key. It errs towards "changed": work in the background that writes to a key which is there counts too.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -12,6 +12,7 @@ struct KeyVersion: Canonical {
     /// Of the key's object, and of its root page, which every change of an element rewrites. Each is an object without siblings.
     private var contexts: [CausalObject]
     private var round: UInt64
+    private var hasRemovedRank: Bool
 
     /// An absent key may have been written and deleted since, and its tombstone collected. That takes five rounds, and members' rounds
     /// differ by one.
@@ -22,6 +23,7 @@ struct KeyVersion: Canonical {
         let all = [head.key] + (head.state?.tree.map { [records.key(ofPage: 0, in: $0)] } ?? [])
         contexts = try all.map { (key) throws(RESPError) in try records.object(key).keeping([]) }
         (isThere, round) = (head.state != nil, records.terms.round)
+        hasRemovedRank = RedisUnion.hasRemovedRank(try records.object(head.key))
     }
 
     func differs(fromEarlier earlier: KeyVersion) -> Bool {
@@ -29,13 +31,24 @@ struct KeyVersion: Canonical {
         if !isThere, round >= earlier.round.addingReportingOverflow(Self.roundsWithoutTrace).partialValue {
             return true
         }
+        if isDischarge(of: earlier) { return false }
         return zip(contexts, earlier.contexts).contains { !$1.context.descends($0.context) || isThere && $0 != $1 }
+    }
+
+    /// Whether the only event since is the plain one that drops a removed rank. A client's removal is ordered, or leaves that entry.
+    private func isDischarge(of earlier: KeyVersion) -> Bool {
+        guard earlier.hasRemovedRank, !hasRemovedRank, let now = contexts.first?.context,
+            let then = earlier.contexts.first?.context
+        else { return false }
+        let events = now.lastDots.filter { !then.covers($0) }
+        return !isThere && events.count == 1 && !events[0].replica.isOrdered
     }
 
     func append(to out: inout ByteBuffer) {
         isThere.append(to: &out)
         contexts.map { $0.isEmpty ? ByteBuffer() : $0.encoded() }.append(to: &out)
         round.append(to: &out)
+        hasRemovedRank.append(to: &out)
     }
 
     init(from reader: inout TypeReader) throws(TypeFault) {
@@ -46,7 +59,7 @@ struct KeyVersion: Canonical {
             }
             contexts.append(object)
         }
-        round = try UInt64(from: &reader)
+        (round, hasRemovedRank) = (try UInt64(from: &reader), try Bool(from: &reader))
     }
 }
 

@@ -190,11 +190,14 @@ package struct BackupWriter: Sendable {
             object.merge(try CausalObject(decoding: other))
             type?.settle(&object)
         }
+        let entries = object.siblings.count
+        object = (try? TypeRegistry.standard[kind.rawValue])?.ranked?.withoutRemoved(object) ?? object
         guard type?.isThere(object) ?? !object.siblings.isEmpty else { return nil }
         if kind == .redis, try RedisState(object, .outline).tree != nil {
             return try await record(ofPaged: found.key, object)
         }
-        return StoredRecord(found.key, found.objects.count == 1 ? first : object.encoded())
+        return StoredRecord(
+            found.key, found.objects.count == 1 && object.siblings.count == entries ? first : object.encoded())
     }
 
     /// The scan meets a collection's pages at different times, so they need not fit together. The key's holder reads them instead.
