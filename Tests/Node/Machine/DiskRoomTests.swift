@@ -50,7 +50,7 @@ import Testing
         #expect(cluster.call(1, delete("old", context: context, type: type) { $0.w = .all }).isStored)
         for node in 1 ... 3 {
             #expect(cluster.held(node, "new", type: type) == nil)
-            #expect(cluster.held(node, "old", type: type)?.isTombstone == true)
+            #expect(cluster.held(node, "old", type: type).map(LastWriterWins.withoutRemoved)?.isTombstone == true)
             cluster[node].engine.room = nil
         }
         #expect(cluster.call(1, put("new", large, type: type)).isStored)

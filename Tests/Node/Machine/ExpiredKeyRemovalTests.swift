@@ -28,7 +28,7 @@ import Testing
     }
 
     private func live(_ cluster: TestCluster, of count: Int) -> Int {
-        (0 ..< count).count { cluster.held(1, "k\($0)", type: "redis")?.siblings.isEmpty == false }
+        (0 ..< count).count { cluster.held(1, "k\($0)", type: "redis").map(RedisUnion.isThere) == true }
     }
 
     @Test(arguments: [10, 65_536]) func manyAreSoonRemovedEachByOneOwner(remembered: Int) throws {

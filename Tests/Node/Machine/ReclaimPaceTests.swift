@@ -59,8 +59,9 @@ import Testing
         #expect(cluster[1].machine.counters.endings == 64)
     }
 
+    /// Without removed ranks, whose discharges would read records too.
     @Test func fewMarkersWaitForADisk() throws {
-        let cluster = try cluster { $0.roundInterval = .seconds(10) }
+        let cluster = try cluster { ($0.roundInterval, $0.omitted) = (.seconds(10), .keepingRemovedRanks) }
         write(0 ..< 600, to: cluster)
         cluster.pass(.seconds(15))
         try #require(cluster.reclaim(1).resting == 600)
