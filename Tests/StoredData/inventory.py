@@ -154,6 +154,8 @@ def formats_of_metadata(name: bytes, value: bytes) -> Iterator[str]:
             yield "placement by slot"
         if b"coterie-dropped-bucket-type" in value:
             yield "dropped bucket type"
+        if b"coterie-dropped-redis-type" in value:
+            yield "dropped Redis type"
 
 
 def formats_of_node(directory: Path) -> Iterator[str]:
@@ -162,12 +164,19 @@ def formats_of_node(directory: Path) -> Iterator[str]:
         yield f"segment {struct.unpack_from('<H', segment.read_bytes(), 8)[0]}"
         if is_reused(segment):
             yield "reused last segment" if segment == segments[-1] else "reused segment"
-    version, _, *checkpoint = struct.unpack_from("<HHII", (directory / "index.checkpoint").read_bytes(), 8)
-    yield f"checkpoint {version}"
-    yield f"users.json {json.loads((directory / 'users.json').read_text())['format']}"
+    checkpoint = [0, 0]
+    if (directory / "index.checkpoint").exists():
+        version, _, *checkpoint = struct.unpack_from("<HHII", (directory / "index.checkpoint").read_bytes(), 8)
+        yield f"checkpoint {version}"
+    if (directory / "users.json").exists():
+        yield f"users.json {json.loads((directory / 'users.json').read_text())['format']}"
+    if (directory / "ports.json").exists():
+        yield "ports.json"
     all_records = log(directory)
     # An annotation counts also when its record was overwritten: a replay reads it.
     yield from (f"annotation of kind {kind}" for r in all_records if r.note for kind in note_kinds(r.note))
+    replayed = [r for r in all_records if r.note and r.position >= tuple(checkpoint)]
+    yield from (f"replayed annotation {kind}" for r in replayed for kind in note_kinds(r.note))
     live = newest(all_records)
     heads = {r.key for r in live if r.kind == PUT and 0 < r.n < INDEX_ENTRIES and r.value.startswith(b"\xfe")}
     for record in live:
@@ -227,7 +236,8 @@ def formats(folder: Path) -> Counter[str]:
     found = Counter(formats_of_batches(directories))
     found.update(name for directory in directories for name in formats_of_node(directory))
     found.update(name for directory in folder.glob("backups/*") for name in formats_of_backup(directory))
-    found.update(formats_of_checks(json.loads((folder / "checks.json").read_text())))
+    checks = json.loads((folder / "checks.json").read_text())
+    found.update(formats_of_checks(checks) if "feed" in checks else [])
     return found
 
 

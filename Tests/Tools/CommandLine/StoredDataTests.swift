@@ -1,6 +1,5 @@
 // Data directories and backups that a release wrote (Tests/StoredData) must open and read whole in every later build.
 
-import CoterieTestSupport
 import CoteriePrimitives
 import CoterieRing
 import Foundation
@@ -19,24 +18,24 @@ import Testing
             let node = try #require(members.first)
             let up = try await Binary.run(["local", "up", "--detach"], in: scratch)
             try #require(up.status == 0, "\(up.errors)")
-            await expect(checks.reads, through: node)
+            await StoredData.expect(checks.reads, through: node)
             for member in members { await expectStoredIndexes(at: member) }
             try #require(try await Binary.run(["local", "down"], in: scratch).status == 0)
-            for member in members { expectOwnStore(in: scratch.read(".coterie/\(member.name)/log")) }
+            for member in members { StoredData.expectOwnStore(in: scratch.read(".coterie/\(member.name)/log")) }
 
             // Whatever this build has rewritten must open again, too. The stored users count only with credentials.
             try await SecuredNodes.running(in: scratch, folder: ".coterie") { nodes in
-                await expect(checks.reads, through: node, as: nodes.admin)
-                for member in members { await expect(checks.logins ?? [], through: member) }
+                await StoredData.expect(checks.reads, through: node, as: nodes.admin)
+                for member in members { await StoredData.expect(checks.logins ?? [], through: member) }
                 for check in checks.writes {
                     if check.isRepeatable {
-                        await expect([check], through: node, as: nodes.admin)
+                        await StoredData.expect([check], through: node, as: nodes.admin)
                     } else {
                         #expect(await check.mismatch(through: node, as: nodes.admin) == nil)
                     }
                 }
                 if let feed = checks.feed { try await expectResumption(of: feed, at: nodes) }
-                for log in nodes.logs { expectOwnStore(in: log) }
+                for log in nodes.logs { StoredData.expectOwnStore(in: log) }
             }
         }
     }
@@ -59,74 +58,30 @@ import Testing
                     try #require(restore.status == 0, "\(backup.path): \(restore.errors)")
                     let deadlines = checks.reads.filter { $0.headers?["X-Coterie-Expires"] != nil }
                     let reads = checks.reads.prefix(backup.sharedReads) + backup.reads + deadlines
-                    await expect(Array(reads), through: node, as: nodes.admin)
-                    await expect(checks.logins ?? [], through: node)
+                    await StoredData.expect(Array(reads), through: node, as: nodes.admin)
+                    await StoredData.expect(checks.logins ?? [], through: node)
                 }
             }
         }
     }
 
-    /// Runs the body with a copy of the release's folder as the local cluster.
     private static func withCopy(of release: String, _ body: (Scratch, StoredChecks) async throws -> Void) async throws
     {
-        let source = Repository.url("Tests/StoredData/\(release)")
-        let checks = try JSONDecoder().decode(
-            StoredChecks.self, from: Data(contentsOf: source.appendingPathComponent("checks.json")))
+        let checks: StoredChecks = try StoredData.checks(of: release)
         #expect(checks.reads.count > 200)
-        let turn = try await waitForOtherCheckouts(using: release)
-        defer { withExtendedLifetime(turn) {} }
-        try await Scratch.killingNodes { scratch in
-            try FileManager.default.copyItem(atPath: source.path, toPath: scratch.path + "/.coterie")
-            try await body(scratch, checks)
-        }
-    }
-
-    /// Two checkouts on one machine would need the same addresses.
-    private static func waitForOtherCheckouts(using release: String) async throws -> DirectoryLock {
-        let path = NSTemporaryDirectory() + "coterie-stored-data-\(release)-\(getuid()).lock"
-        var lock: DirectoryLock?
-        _ = await eventually(within: 600) {
-            lock = try? DirectoryLock.take(path, directory: path, by: "test")
-            return lock != nil
-        }
-        return try #require(lock)
-    }
-
-    /// Reads are repeated while hints are delivered, batches are taken over and the killed node catches up.
-    private func expect(_ reads: [StoredCheck], through node: Member, as login: StoredCheck.Login? = nil) async {
-        var pending = reads.map { (check: $0, mismatch: "") }
-        _ = await eventually {
-            var left: [(check: StoredCheck, mismatch: String)] = []
-            for (check, _) in pending {
-                if let mismatch = await check.mismatch(through: node, as: login) { left.append((check, mismatch)) }
-            }
-            pending = left
-            return left.isEmpty
-        }
-        #expect(pending.map(\.mismatch) == [])
-    }
-
-    /// A node that cannot read its store is rebuilt by its peers, and the reads would not notice.
-    private func expectOwnStore(in log: String) {
-        let lines = log.split(separator: "\n")
-        #expect(lines.contains { $0.contains("store opened") })
-        #expect(lines.filter { $0.contains(/level=(error|critical)|was lost|new (identity|incarnation)/) } == [])
+        try await StoredData.withCopy(of: release) { try await body($0, checks) }
     }
 
     /// Once the owners have indexed their data, a query that finds nothing reads nothing.
     private func expectStoredIndexes(at node: Member) async {
-        func text(_ path: String) async -> String {
-            (try? await HTTPCall(endpoint: node.http, path: path).perform().text) ?? ""
-        }
-        func recordsRead() async -> Substring? {
-            await text("/stats").firstMatch(of: /"listed_records": ?([0-9]+)/)?.output.1
-        }
         let isIndexed = await eventually {
-            guard await !text("/stats").contains("secondary indexes"), let before = await recordsRead() else {
+            guard await !node.text("/stats").contains("secondary indexes"),
+                let before = await node.stat("listed_records")
+            else {
                 return false
             }
-            let answer = await text("/buckets/users/index/age_int/99")
-            return await recordsRead() == before && answer.contains(#""keys":[]"#)
+            let answer = await node.text("/buckets/users/index/age_int/99")
+            return await node.stat("listed_records") == before && answer.contains(#""keys":[]"#)
         }
         #expect(isIndexed, "\(node.name)")
     }
@@ -167,11 +122,7 @@ private struct SecuredNodes {
         try #require(made.status == 0, "\(made.errors)")
         let password = scratch.read("\(credentials)/admin.password").filter { !$0.isNewline }
         var nodes = SecuredNodes(scratch: scratch, admin: .init(user: "admin", password: password), folder: folder)
-        defer {
-            for node in nodes.processes where node.process.isRunning { kill(node.process.processIdentifier, SIGKILL) }
-            // The next cluster needs the same ports.
-            while nodes.processes.contains(where: \.process.isRunning) { usleep(5_000) }
-        }
+        defer { StoredData.kill(nodes.processes) }
         let members = try LocalCluster(in: LocalDirectory("\(scratch.path)/\(folder)")).members
         for member in members {
             let line = """
