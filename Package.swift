@@ -273,6 +273,14 @@ let package = Package(
             "RedisTransfer", at: "Redis/Transfer",
             uses: ["Primitives", "Types", "RedisTypes", "RedisCommands", "Wire", "Client"], [nioCore]),
 
+        // The load engine: any workload through any protocol.
+        module(
+            "Load", at: "Lab/Load",
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "History", "Lab", "Transport",
+                "HTTP", "Riak", "RESP", "Client",
+            ], [nioCore, nioPosix, deque, histogram]),
+
         // The command line, by audience.
         module(
             "CommandSupport", at: "Tools/Support",
@@ -307,7 +315,7 @@ let package = Package(
             "ExperimentCommands", at: "Lab/Commands",
             uses: [
                 "Primitives", "Causality", "Types", "Laws", "Ring", "Wire", "NodeMachine", "ClientMachine", "History",
-                "Simulation", "Latency", "Lab", "FileDisk", "Transport", "HTTP", "Riak", "RESP", "Server", "Client",
+                "Simulation", "Latency", "Lab", "Load", "FileDisk", "Transport", "Gateway", "HTTP", "Server", "Client",
                 "CommandSupport", "DataCommands", "OperatingCommands", "C_CCoterieSystem",
             ],
             [
@@ -326,12 +334,10 @@ let package = Package(
             name: "coterie", dependencies: ["CoterieCommandSupport", "CoterieCommandLine", argumentParser],
             path: "Sources/Tools/coterie", swiftSettings: strict, linkerSettings: staticRuntime),
         .executableTarget(
-            name: "CoterieReplay", dependencies: ["CZlib"], path: "Tests/CoterieReplay", swiftSettings: strict),
-        .executableTarget(
             name: "CoterieDev",
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
-                "CoterieWire", "CoterieStorage", "CoterieRedisCommands",
+                "CoterieWire", "CoterieStorage", "CoterieRedisCommands", "CoterieLoad",
                 "CoterieNodeMachine", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
                 "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
                 "CoterieOperatingCommands", "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
@@ -472,7 +478,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "History", "HTTP", "RESP", "Server", "Client",
                 "Latency", "Lab", "Simulation", "CommandSupport", "OperatingCommands", "ExperimentCommands",
-                "CommandLine", "RedisTypes", "RedisTransfer", "TestSupport",
+                "CommandLine", "RedisTypes", "RedisTransfer", "Load", "TestSupport",
             ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing, .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -483,7 +489,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Lab", "Transport",
                 "HTTP", "Server",
-                "Client", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
+                "Client", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands", "Load",
             ],
             [nioCore, nioPosix, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(
@@ -502,6 +508,9 @@ let package = Package(
             uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "RedisTransfer"],
             [nioCore]),
         tests("Lab", at: "Lab/Models", uses: ["Primitives", "Ring", "Latency", "Lab"]),
+        tests(
+            "Load", at: "Lab/Load", uses: ["Primitives", "Types", "Ring", "Wire", "Lab", "Load"],
+            [nioCore, nioPosix, histogram]),
         tests(
             "Simulation", at: "Lab/Simulation",
             uses: [

@@ -16,12 +16,13 @@ import sys
 import tempfile
 import time
 from contextlib import ExitStack
+from functools import partial
 from typing import Any
 
 from clusters import beside_host, machine
 from matrix import figures, redis_workloads, servers, type_workloads, value_workloads
 from matrix.memory import memory
-from matrix.replay import LoadFailed, program
+from matrix.replay import LoadFailed
 from matrix.rounds import Results, measure
 from matrix.side import Side
 from matrix.tables import show
@@ -41,11 +42,12 @@ def main() -> None:
         return
     if not shutil.which(options.coterie) or not shutil.which(options.against or options.coterie):
         sys.exit("--coterie and --against must name programs: `make release` builds one")
+    if not shutil.which(options.generator):
+        sys.exit("--generator must name coterie-dev: `make dev` builds it")
     if options.valkey and not shutil.which("valkey-server"):
         sys.exit(servers.NO_VALKEY)
     # The servers are stopped on this signal too.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    program()
     report = beside_host(lambda: report_of(options, lines, has_memory))
     with open(options.json, "w", encoding="utf-8") as file:
         json.dump(report, file, indent=2)
@@ -59,6 +61,7 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--coterie", default=".build/release/coterie", metavar="BINARY", help="what is measured")
+    add("--generator", default=".build/release/coterie-dev", metavar="BINARY", help="what makes the load")
     add("--against", metavar="BINARY", help="another Coterie, which runs each line too")
     add("--tenfold", action="store_true", help="also run each line at ten times its size, and list the cliffs")
     add("--no-valkey", dest="valkey", action="store_false", help="leave Valkey out")
@@ -107,14 +110,15 @@ def run_lines(options: argparse.Namespace, lines: list[Line]) -> Results:
     roles |= {"against": (options.against, 1)} if options.against else {}
     roles |= {"tenfold": (options.coterie, 10)} if options.tenfold else {}
     with tempfile.TemporaryDirectory() as scratch, ExitStack() as stack:
+        side = partial(Side, options.generator)
         sides = {
             role: {
-                nodes: Side(stack.enter_context(servers.coterie(binary, f"{scratch}/{role}{nodes}", nodes)), scale)
+                nodes: side(stack.enter_context(servers.coterie(binary, f"{scratch}/{role}{nodes}", nodes)), scale)
                 for nodes in {line.nodes for line in lines}
             }
             for role, (binary, scale) in roles.items()
         }
-        valkey = Side(stack.enter_context(servers.valkey(f"{scratch}/valkey"))) if options.valkey else None
+        valkey = side(stack.enter_context(servers.valkey(f"{scratch}/valkey"))) if options.valkey else None
         return measure(lines, sides, valkey, options.rounds, options.seconds)
 
 
@@ -122,7 +126,7 @@ def run_memory(options: argparse.Namespace) -> dict[str, float] | None:
     print(f"memory with {options.keys:,} keys", file=sys.stderr)
     with tempfile.TemporaryDirectory() as scratch, servers.coterie(options.coterie, f"{scratch}/data", 3) as nodes:
         try:
-            return memory(nodes, options.keys)
+            return memory(options.generator, nodes, options.keys)
         except LoadFailed as failure:
             print(f"FAILED memory: {failure}", file=sys.stderr)
             return None

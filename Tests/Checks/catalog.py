@@ -117,7 +117,7 @@ def simulator() -> list[Check]:
 
 def test() -> list[Check]:
     """All but the Swift tests, which are listed once they are built."""
-    harness = "cd Tests/Benchmarks && python3 -m unittest matrix.test_figures matrix.test_replay"
+    harness = "cd Tests/Benchmarks && python3 -m unittest matrix.test_figures"
     checks = [
         Check("lint", f"{MAKE_BUILT} lint", Kind.FETCHES, Build.NOTHING),
         Check("bench-harness", harness, build=Build.NOTHING),
@@ -194,7 +194,7 @@ def bench() -> list[Check]:
         return Check(name, f"{ON_CLUSTER} {cluster} -- {DEV} {name} {options}", build=Build.DEV)
 
     return [
-        script("matrix", "Benchmarks/bench.py"),
+        Check("matrix", f"python3 Tests/Benchmarks/bench.py --coterie {COTERIE} --generator {DEV}", build=Build.DEV),
         script("scale", "Benchmarks/scale.py", "redis-tools gcc"),
         script("one-winner", "Benchmarks/races.py"),
         script("restarts", "Benchmarks/restarts.py"),

@@ -8,12 +8,12 @@ struct DevCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "coterie-dev", abstract: "Tools for developing Coterie.",
         groupedSubcommands: [
-            CommandGroup(name: "Profiling", subcommands: [PartsCommand.self]),
+            CommandGroup(name: "Profiling", subcommands: [PartsCommand.self, ReplayCommand.self]),
             CommandGroup(name: "Crash test", subcommands: [CrashWriterCommand.self, CrashVerifyCommand.self]),
             CommandGroup(
                 name: "Local cluster",
                 subcommands: [
-                    DeletesCommand.self, TroubleCommand.self, RebalanceCommand.self, CatchUpCommand.self,
+                    DeletesCommand.self, CatchUpCommand.self,
                     CollectionsCommand.self, OperatingCommands.serve,
                 ]),
         ])

@@ -14,12 +14,12 @@ from .workload import Data, Size
 REST_SECONDS = 10
 
 
-def memory(servers: Servers, keys: int) -> dict[str, float]:
+def memory(generator: str, servers: Servers, keys: int) -> dict[str, float]:
     """Takes a new cluster of three, in which each node holds every key.
 
     The growth is measured from a quarter of the keys to all of them, which leaves out the caches of fixed size.
     """
-    side = Side(servers)
+    side = Side(generator, servers)
 
     def megabytes(more_keys: int) -> float:
         if more_keys:

@@ -1,20 +1,15 @@
-"""Builds and drives the load generator, Tests/CoterieReplay. Its Plan.swift explains the fields of a plan."""
+"""Drives `coterie-dev replay`. Its ReplayCommand.swift and TemplateWorkload.swift explain the fields of a plan."""
 
 import base64
 import json
-import os
 import re
 import subprocess
-import sys
 from dataclasses import dataclass
-from functools import cache
-from pathlib import Path
 from typing import Any
 
 from .operations import CONTEXT, HOLES, Form
 from .servers import Servers
 
-ROOT = Path(__file__).resolve().parents[3]
 HOLE = re.compile("|".join(map(re.escape, HOLES)).encode())
 
 
@@ -30,18 +25,6 @@ class Sample:
     client_microseconds: float
 
 
-@cache
-def program() -> Path:
-    """Compiled without SwiftPM, so that a binary from elsewhere is measured without a build of the package."""
-    sources, binary = sorted(ROOT.glob("Tests/CoterieReplay/*.swift")), ROOT / ".build/replay/coterie-replay"
-    if not binary.exists() or binary.stat().st_mtime < max(source.stat().st_mtime for source in sources):
-        print("compiling the load generator", file=sys.stderr)
-        binary.parent.mkdir(parents=True, exist_ok=True)
-        flags = ["-O", "-wmo", "-swift-version", "6", "-enforce-exclusivity=unchecked", "-I", ROOT / "Sources/C/Zlib"]
-        subprocess.run([os.environ.get("SWIFTC", "swiftc"), *flags, *sources, "-o", binary], check=True)
-    return binary
-
-
 def template(form: Form) -> dict[str, Any]:
     before, context, after = form.body.partition(CONTEXT.encode())
     body = before + after
@@ -54,10 +37,10 @@ def template(form: Form) -> dict[str, Any]:
     }
 
 
-def replay(plan: dict[str, Any], servers: Servers) -> tuple[Sample, int]:
+def replay(generator: str, plan: dict[str, Any], servers: Servers) -> tuple[Sample, int]:
     """Also returns the first unused serial number. The CPU time includes the work that follows the last reply."""
     pipe = subprocess.PIPE
-    with subprocess.Popen([program()], stdin=pipe, stdout=pipe, stderr=pipe, text=True) as process:
+    with subprocess.Popen([generator, "replay"], stdin=pipe, stdout=pipe, stderr=pipe, text=True) as process:
 
         def ask(line: str) -> str:
             print(line, file=process.stdin, flush=True)

@@ -21,8 +21,8 @@ FIRST_SERIAL = 10_000_000
 
 
 class Side:
-    def __init__(self, servers: Servers, scale: int = 1) -> None:
-        self.servers, self._scale = servers, scale
+    def __init__(self, generator: str, servers: Servers, scale: int = 1) -> None:
+        self._generator, self.servers, self._scale = generator, servers, scale
         self._names: dict[tuple[Data, str], str] = {}
         self._numbers = itertools.count()
         self._serial = FIRST_SERIAL
@@ -34,10 +34,9 @@ class Side:
         plan = self._plan(data, name, protocol, workload.operations(size), workload.greeting)
         plan |= {"seconds": seconds, "pipeline": pipeline, "sharesKey": workload.shares_key}
         if client == "cluster":
-            for node, keys in zip(plan["nodes"], self.servers.owned_keys(size.keys), strict=True):
-                node["keys"] = keys
+            plan["ownKeys"] = self.servers.owned_keys(size.keys)
         if workload.listener:
-            plan["listeners"] = [self._listener(protocol, name)]
+            plan["listener"] = self._listener(protocol, name)
         return self._replay(plan)
 
     def fill(self, data: Data, client: str) -> str:
@@ -60,7 +59,7 @@ class Side:
         greetings += [resp(*greeting)] if greeting else []
         waits = protocol == "valkey" and any(operation[protocol].writes for operation in operations)
         return {
-            "wire": "resp" if is_resp else protocol,
+            "protocol": "redis" if is_resp else protocol,
             "templates": [template(named(operation[protocol], name)) for operation in operations],
             "sharesKey": False,
             "afterWrites": WAIT_FOR_FSYNC if waits else None,
@@ -68,8 +67,7 @@ class Side:
             "greeting": b"".join(greetings),
             "greetingReplies": len(greetings),
             "connections": CONNECTIONS,
-            "nodes": [{"port": port} for port in self.servers.ports(protocol)],
-            "listeners": [],
+            "ports": self.servers.ports(protocol),
             "keys": size.keys,
             "elements": size.elements,
         }
@@ -87,5 +85,5 @@ class Side:
     def _replay(self, plan: dict[str, Any]) -> Sample:
         # A run that fails has used serial numbers too, and does not tell how many.
         first, self._serial = self._serial, self._serial + 10_000_000
-        sample, self._serial = replay(plan | {"firstSerial": first}, self.servers)
+        sample, self._serial = replay(self._generator, plan | {"firstSerial": first}, self.servers)
         return sample

@@ -1,6 +1,7 @@
 // `coterie bench` on real nodes: what it counts has happened, through each door. Nothing here is about speed.
 
 import CoterieHTTP
+import CoterieLoad
 import CoterieRing
 import Foundation
 import NIOCore
@@ -36,7 +37,7 @@ import Testing
     @Test func whatIsPutThroughADoorIsThere() async throws {
         try await Scratch.withCluster { scratch in
             let member = try scratch.cluster().members[0]
-            for door in BenchDoor.allCases {
+            for door in LoadProtocol.allCases {
                 let common = "--door \(door) --bucket b/\(door) --keys 10 --value-size 300 --count 200 --threads 2"
                 let before = try await bench("\(common) --workload get --no-preload", in: scratch)
                 #expect(before.outcomes.ok == 200 && before.outcomes.notFound == 200, "\(door)")
@@ -63,7 +64,7 @@ import Testing
 
     @Test func quorumsAndRefusalsPassEachDoor() async throws {
         try await Scratch.withCluster { scratch in
-            for door in BenchDoor.allCases {
+            for door in LoadProtocol.allCases {
                 for flags in ["--workload get --r 4", "--workload put --w 4", "--workload put --dw 4"] {
                     let refused = try await bench(
                         "--door \(door) \(flags) --keys 10 --no-preload --count 5", in: scratch)

@@ -5,6 +5,7 @@ import CCoterieSystem
 import CoterieClient
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -41,7 +42,7 @@ struct BenchCommand: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "The client protocol.") var door = BenchDoor.native
+    @Option(help: "The client protocol.") var door = LoadProtocol.native
     @Option(
         help: ArgumentHelp("The workload: put, get, mixed, ycsb-a, b, c, d, f, or a file.", valueName: "name|file"),
         completion: .list(Self.plainWorkloads + RequestMix.core.map(\.name)))

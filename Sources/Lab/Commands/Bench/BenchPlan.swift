@@ -1,9 +1,9 @@
 // A benchmark, fully decided.
 
-import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -11,112 +11,89 @@ import CoterieTransport
 import CoterieWire
 
 /// What a run does. A value: the same for all threads.
-package struct BenchPlan: Sendable {
-    var door: BenchDoor
-    /// Of the door; never empty.
-    var endpoints: [Endpoint]
-    package var routing: ClientSettings.Routing
-    let security: ClientSecurity
-    var mix: RequestMix
-    /// At the beginning; inserts add some.
-    package var keys: Int
-    var theta: Double
-    var valueSize: Int
-    /// Where it is less than `valueSize`, each value is of some size between them.
-    package var leastValueSize: Int
-    var type: String
-    package var bucket: String
-    var duration: TimeSpan
-    var warmup: TimeSpan
-    package var count: Int?
-    package var rate: Double?
-    /// Requests that arrive together in an open loop.
-    var burst = 1
-    var connections: Int
-    var pipeline: Int
-    var threads: Int
-    var timeout: TimeSpan
-    package var options: RequestOptions
-    var isBlind: Bool
-    package var preloads: Bool
-    var seed: UInt64
-
-    /// The plan of `coterie bench` with these arguments.
-    package init(arguments: [String], _ cluster: KnownCluster) throws {
-        try self.init(BenchCommand.parse(arguments), cluster)
-    }
+struct BenchPlan: Sendable {
+    /// With one endpoint for each node.
+    private var target: LoadTarget
+    private(set) var workload: MixWorkload.Plan
+    let type: String
+    let theta: Double
+    let duration, warmup: TimeSpan
+    let count: Int?
+    let rate: Double?
+    let burst, connections, pipeline, threads: Int
+    let preloads: Bool
+    let seed: UInt64
 
     init(_ command: BenchCommand, _ cluster: KnownCluster) throws {
-        door = command.door
-        endpoints = cluster.nodes.compactMap(door.endpoint)
-        routing = cluster.isChosen ? .seeds : .owners
-        security = cluster.security
-        guard door == .native || security.tls == nil && security.login == nil else {
+        let (door, mix) = (command.door, try command.mix())
+        guard door == .native || cluster.security.tls == nil && cluster.security.login == nil else {
             throw CommandFailure(
                 .usage, "bench has TLS and logins only for the native protocol; for Redis' use redis-benchmark --tls")
         }
-        mix = try command.mix()
-        keys = command.keys ?? mix.keys ?? 100_000
-        theta = command.theta
-        valueSize = command.valueSize ?? mix.valueSize ?? 100
-        leastValueSize = valueSize
-        type = command.type ?? door.usualType
-        bucket = command.bucket
-        duration = command.duration.span
-        warmup = command.warmup.span
-        count = command.count
-        rate = command.rate
-        burst = command.burst
-        connections = command.connections
-        pipeline = command.pipeline
-        threads = command.threads
-        options = RequestOptions()
-        options.r = command.r?.quorum
-        options.w = command.w?.quorum
-        options.dw = command.dw?.quorum
-        timeout = command.timeout.span
-        options.timeout = timeout
-        isBlind = command.blind || door != .native
-        preloads = command.preload && (mix.reads || !isBlind)
-        seed = command.seed
-    }
+        (theta, duration, warmup) = (command.theta, command.duration.span, command.warmup.span)
+        (count, rate, burst, seed) = (command.count, command.rate, command.burst, command.seed)
+        (connections, pipeline, threads) = (command.connections, command.pipeline, command.threads)
+        // Blind puts would pile up in a type that keeps siblings.
+        type = command.type ?? (door == .native ? "default" : door == .redis ? "redis" : "lww")
 
-    /// Those that were chosen.
-    var quorums: [(name: String, value: Quorum)] {
-        [("r", options.r), ("w", options.w), ("dw", options.dw)].compactMap { name, value in value.map { (name, $0) } }
-    }
+        let keys = KeySpace(count: command.keys ?? mix.keys ?? 100_000, type: type, bucket: command.bucket)
+        let valueSize = command.valueSize ?? mix.valueSize ?? 100
+        workload = MixWorkload.Plan(mix, keys: keys, theta: theta)
+        workload.valueSizes = valueSize ... valueSize
+        workload.options = RequestOptions(r: command.r?.quorum, w: command.w?.quorum, dw: command.dw?.quorum)
+        workload.options.timeout = command.timeout.span
+        workload.isBlind = command.blind || door != .native
+        preloads = command.preload && (workload.reads || !workload.isBlind)
 
-    /// Requests under way in a closed loop.
-    var inFlight: Int { connections * pipeline }
-
-    /// Requests under way while keys are looked at or written beforehand: many, but no more than 64 MiB of values.
-    var loadedAtOnce: Int { max(threads, min(512, (64 << 20) / max(1, valueSize))) }
-
-    /// How many requests an open loop may have under way: what comes on top is counted as refused.
-    static let maxOpenInFlight = 100_000
-
-    /// How long connections are waited for; then the run begins with those that there are.
-    package var connectionPatience: TimeSpan { clientSettings.connectTimeout * 2 + .milliseconds(Int64(connections)) }
-
-    var clientSettings: ClientSettings {
+        target = LoadTarget(door, cluster.nodes.compactMap { door.endpoint(of: $0) })
+        target.security = cluster.security
+        target.pipeline = pipeline
+        target.keepsBurstsWhole = rate != nil
+        target.setQuorums(of: workload.options)
         var settings = ClientSettings()
         settings.name = "coterie bench"
-        settings.routing = routing
+        settings.routing = cluster.isChosen ? .seeds : .owners
         settings.connectionsPerNode = max(1, connections / threads)
-        settings.maxPending = rate == nil ? max(inFlight, loadedAtOnce) + 16 : Self.maxOpenInFlight
+        settings.defaultTimeout = command.timeout.span
+        // What an open loop asks beyond this is counted as refused.
+        settings.maxPending = rate == nil ? max(inFlight, loadedAtOnce) + 16 : 100_000
         settings.maxPendingBytes = 1 << 40
         settings.maxInFlightPerConnection = settings.maxPending
         // What is measured is one request, not the better of two.
         settings.hedgeAfter = nil
-        return settings
+        target.settings = settings
+    }
+
+    var door: LoadProtocol { target.spoken }
+    var mix: RequestMix { workload.mix }
+    var valueSize: Int { workload.valueSizes.upperBound }
+    private var inFlight: Int { connections * pipeline }
+
+    /// Requests in flight while the keys are preloaded: many, but no more than 64 MiB of values.
+    var loadedAtOnce: Int { max(threads, min(512, (64 << 20) / max(1, valueSize))) }
+
+    /// After this time, the run begins with the connections that there are.
+    var connectionTimeout: TimeSpan { target.settings.connectTimeout * 2 + .milliseconds(Int64(connections)) }
+
+    func target(ofThread thread: Int) -> LoadTarget {
+        guard door != .native else { return target }
+        var own = target
+        let nodes = target.endpoints
+        own.endpoints = stride(from: thread, to: connections, by: threads).map { nodes[$0 % nodes.count] }
+        return own
+    }
+
+    func arrival(ofThread thread: Int) -> Load.Arrival {
+        if let rate { return .open(rate: rate / Double(threads), burst: burst) }
+        return .closed(sessions: inFlight / threads + (thread < inFlight % threads ? 1 : 0))
     }
 
     /// One line about what is done.
     var title: String {
         let what = mix.name == "mixed" ? "\(Int(mix.read)) % get, \(Int(mix.update)) % put" : mix.name
         let skew = mix.popularity == .uniform ? "uniform" : "\(mix.popularity) \(theta)"
-        let quorums = quorums.map { "\($0.name)=\($0.value)" }.joined(separator: " ")
-        return "\(what), \(valueSize)-byte values, \(grouped(keys)) keys (\(skew)), type \(type)"
+        let quorums = workload.options.quorums.map { "\($0.name)=\($0.value)" }.joined(separator: " ")
+        return "\(what), \(valueSize)-byte values, \(grouped(workload.keys.count)) keys (\(skew)), type \(type)"
             + (quorums.isEmpty ? "" : ", \(quorums)")
     }
 
@@ -135,9 +112,4 @@ package struct BenchPlan: Sendable {
             "closed loop: \(grouped(inFlight)) requests under way (\(grouped(connections)) × \(pipeline)), "
             + "\(client), \(until) after \(warmup)"
     }
-}
-
-extension RequestMix {
-    /// Whether any key is read.
-    package var reads: Bool { read + readModifyWrite > 0 }
 }

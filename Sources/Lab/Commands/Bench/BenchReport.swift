@@ -2,6 +2,7 @@
 
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -57,7 +58,7 @@ package struct BenchReport: Encodable {
     }
 
     struct Parameters: Encodable {
-        let door: BenchDoor
+        let door: LoadProtocol
         let workload: RequestMix
         let keys: Int
         let theta: Double?
@@ -101,20 +102,20 @@ package struct BenchReport: Encodable {
         nodes = layout?.members.count
         epoch = layout?.epoch.rawValue
         parameters = Parameters(plan)
-        seconds = Double(outcome.measured.nanoseconds) / 1e9
+        seconds = Double(outcome.record.span.nanoseconds) / 1e9
         isInterrupted = outcome.isInterrupted
-        var all = record.gets
-        all.add(record.puts)
-        total = Latencies(all, late: record.late, seconds: seconds)
-        get = record.gets.totalCount > 0 ? Latencies(record.gets, late: record.lateGets, seconds: seconds) : nil
-        put = record.puts.totalCount > 0 ? Latencies(record.puts, late: record.latePuts, seconds: seconds) : nil
+        let (reads, writes, late) = (record.reads, record.writes, record.late)
+        total = Latencies(record.latencies, late: late.reads + late.writes, seconds: seconds)
+        get = reads.totalCount > 0 ? Latencies(reads, late: late.reads, seconds: seconds) : nil
+        put = writes.totalCount > 0 ? Latencies(writes, late: late.writes, seconds: seconds) : nil
         outcomes = Outcomes(
-            ok: record.operations, notFound: record.notFound, notApplied: record.notApplied, unknown: record.unknown)
+            ok: record.succeeded, notFound: record.notFound, notApplied: record.notApplied, unknown: record.unknown)
         errors = record.errors.map { ErrorCount(code: $0.key, count: $0.value.count, example: $0.value.example) }
             .sorted { ($0.count, $1.code) > ($1.count, $0.code) }
-        readsWithSiblings = record.siblings
+        readsWithSiblings = record.readsWithSiblings
         maxSiblings = record.maxSiblings
-        processors = Self.processors(processes, outcome, operations: record.operations - record.late + record.failures)
+        processors = Self.processors(
+            processes, outcome, operations: record.succeeded - late.reads - late.writes + record.failed)
         machine = outcome.before.machine.flatMap { outcome.after.machine?.share(since: $0) }
         title = [plan.title, plan.loopTitle]
     }
@@ -122,7 +123,7 @@ package struct BenchReport: Encodable {
     private static func processors(
         _ processes: [NodeProcess], _ outcome: BenchOutcome, operations: Int
     ) -> [Processor] {
-        let elapsed = Double(outcome.measured.microseconds)
+        let elapsed = Double(outcome.record.span.microseconds)
         func one(_ name: String, _ pid: Int32?, _ used: Int) -> Processor {
             Processor(
                 process: name, pid: pid, microseconds: used,
@@ -147,12 +148,13 @@ package struct BenchReport: Encodable {
 extension BenchReport.Parameters {
     init(_ plan: BenchPlan) {
         self.init(
-            door: plan.door, workload: plan.mix, keys: plan.keys,
+            door: plan.door, workload: plan.mix, keys: plan.workload.keys.count,
             theta: plan.mix.popularity == .uniform ? nil : plan.theta, valueSize: plan.valueSize, type: plan.type,
             loop: plan.rate == nil ? "closed" : "open", rate: plan.rate, burst: plan.burst,
             connections: plan.connections,
-            pipeline: plan.pipeline, threads: plan.threads, r: plan.options.r?.description,
-            w: plan.options.w?.description, dw: plan.options.dw?.description, isBlind: plan.isBlind, seed: plan.seed,
+            pipeline: plan.pipeline, threads: plan.threads, r: plan.workload.options.r?.description,
+            w: plan.workload.options.w?.description, dw: plan.workload.options.dw?.description,
+            isBlind: plan.workload.isBlind, seed: plan.seed,
             warmupSeconds: Double(plan.warmup.nanoseconds) / 1e9)
     }
 }

@@ -1,204 +1,127 @@
-// A run from the first connection to the report.
+// A run from the first connection to the report: one load on each thread.
 
-import CoterieCausality
-import CoterieClient
 import CoterieCommandSupport
+import CoterieLoad
 import CoteriePrimitives
-import CoterieRing
 import CoterieServer
-import CoterieTransport
-import CoterieWire
+import Histogram
 import NIOCore
 import NIOPosix
 
-/// Connects, loads, warms up, measures.
-package struct BenchRun {
+/// Connects, preloads, warms up and measures.
+struct BenchRun {
     let plan: BenchPlan
     let processes: [NodeProcess]
     let showsProgress: Bool
 
-    package init(plan: BenchPlan, processes: [NodeProcess], showsProgress: Bool) {
-        self.plan = plan
-        self.processes = processes
-        self.showsProgress = showsProgress
-    }
-
-    package func perform() async throws -> BenchReport {
+    func perform() async throws -> BenchReport {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: plan.threads)
+        let clients = group.makeIterator().enumerated().map { plan.target(ofThread: $0).client(on: $1) }
+        let result: Result<BenchReport, any Error>
         do {
-            let report = try await perform(on: group)
-            try await group.shutdownGracefully()
-            return report
+            result = .success(try await perform(through: clients))
+        } catch let failure as LoadFailure {
+            result = .failure(CommandFailure(.unreachable, failure.message))
         } catch {
-            try? await group.shutdownGracefully()
-            throw error
+            result = .failure(error)
         }
+        for client in clients { await client.close() }
+        try? await group.shutdownGracefully()
+        return try result.get()
     }
 
-    private func perform(on group: MultiThreadedEventLoopGroup) async throws -> BenchReport {
-        let keys = KeySpace(plan)
-        let plan = plan
-        var workers: [BenchWorker] = []
-        var loops = group.makeIterator()
-        for number in 0 ..< plan.threads {
-            guard let loop = loops.next() else { break }
-            workers.append(try await loop.submit { BenchWorker(plan, keys, number: number, on: loop) }.get())
-        }
-        let crew = BenchCrew(workers: workers)
-        do {
-            let report = try await measure(crew)
-            try await crew.close()
-            return report
-        } catch {
-            try? await crew.close()
-            throw error
-        }
-    }
-
-    private func measure(_ crew: BenchCrew) async throws -> BenchReport {
-        let layout = try await crew.connect(atMost: plan.connectionPatience)
-        let progress = BenchProgress(isShown: showsProgress, crew: crew)
+    private func perform(through clients: [any LoadClient]) async throws -> BenchReport {
+        for client in clients { try await client.awaitConnections(atMost: plan.connectionTimeout) }
+        let layout = try await (clients[0] as? NativeClient)?.layout
         let signals = SignalWatch()
-        if plan.preloads {
-            let crew = crew
-            let keyCount = plan.keys
-            try await progress.during("loading \(grouped(keyCount)) keys", goal: keyCount) {
-                try await signals.interrupting { try await crew.load() }
-            }
+        let seeds = clients.indices.map { plan.seed &+ UInt64($0) &* 0x9e37_79b9 }
+        let workloads = seeds.map { MixWorkload(plan.workload, seed: $0) }
+        if plan.preloads { try await preload(workloads, through: clients, signals) }
+        let loads = clients.indices.map {
+            Load(workloads[$0], through: clients[$0], arrival: plan.arrival(ofThread: $0), seed: seeds[$0])
         }
-        let outcome = try await progress.during(plan.title, goal: plan.count) { [plan, processes] in
-            try await crew.run(plan, processes, signals)
-        }
+        let outcome = try await showing(plan.title, of: loads, goal: plan.count) { await measure(loads, signals) }
         return BenchReport(plan: plan, layout: layout, processes: processes, outcome: outcome)
     }
-}
 
-/// What was measured, and in which time.
-package struct BenchOutcome: Sendable {
-    package var record: BenchRecord
-    var measured: TimeSpan
-    var before: ProcessorSample
-    var after: ProcessorSample
-    var isInterrupted: Bool
-}
-
-/// All workers of a run.
-package struct BenchCrew: Sendable {
-    package let workers: [BenchWorker]
-
-    package init(workers: [BenchWorker]) {
-        self.workers = workers
-    }
-
-    /// Waits until every node of the layout is connected, or for a while; fails where none is.
-    package func connect(atMost patience: TimeSpan) async throws -> Layout? {
-        let clock = ContinuousClock()
-        let deadline = clock.now + .nanoseconds(patience.nanoseconds)
-        while true {
-            var states: [(isReady: Bool, trouble: String?)] = []
-            for worker in workers {
-                let state = try await worker.client.eventLoop.submit {
-                    (isReady: worker.client.isFullyConnected, trouble: worker.client.connectionTrouble)
-                }.get()
-                states.append(state)
-            }
-            if states.allSatisfy(\.isReady) { break }
-            if let trouble = states.compactMap(\.trouble).first {
-                throw CommandFailure(.unreachable, trouble)
-            }
-            if clock.now >= deadline { break }
-            try await Task.sleep(for: .milliseconds(5))
+    /// Each thread prepares its share of the keys, and then learns what the others have seen.
+    private func preload(_ workloads: [MixWorkload], through clients: [any LoadClient], _ signals: SignalWatch)
+        async throws
+    {
+        let (keys, threads) = (plan.workload.keys.count, plan.threads)
+        let scans = workloads.enumerated().map { $1.preloading(stride(from: $0, to: keys, by: threads)) }
+        let loads = zip(scans, clients).map {
+            Load($0, through: $1, arrival: .closed(sessions: plan.loadedAtOnce / threads))
         }
-        guard let first = workers.first else { return nil }
-        return try await first.client.eventLoop.submit { first.client.layout }.get()
-    }
-
-    package func load() async throws {
-        do {
-            var known: [VersionVector] = []
-            for loading in workers.map({ worker in worker.client.eventLoop.flatSubmit { worker.load() } }) {
-                let seen = try await withTaskCancellationHandler {
-                    try await loading.get()
-                } onCancel: {
-                    for worker in workers { worker.client.eventLoop.execute { worker.stopLoading() } }
-                }
-                if known.isEmpty {
-                    known = seen
-                } else {
-                    for index in known.indices where known[index].isEmpty { known[index] = seen[index] }
-                }
-            }
-            let all = known
-            for worker in workers { try await worker.client.eventLoop.submit { worker.know(all) }.get() }
-        } catch let failure as BenchFailure {
+        _ = try await showing("loading \(grouped(keys)) keys", of: loads, goal: keys) {
+            try await signals.interrupting { await Self.run(loads) { await $0.run() } }
+        }
+        if let failure = scans.compactMap(\.failure).first {
             throw CommandFailure(.failed, "the keys cannot be loaded: \(failure)")
         }
+        let seen = workloads[0].contexts.indices.map { workloads[$0 % threads].contexts[$0] }
+        for workload in workloads { workload.contexts = seen }
     }
 
-    /// Warms up and measures. A signal ends the measurement early.
-    package func run(_ plan: BenchPlan, _ processes: [NodeProcess], _ signals: SignalWatch) async throws -> BenchOutcome
-    {
-        let start = Instant(.now()).nanoseconds
-        let from = start + plan.warmup.nanoseconds
-        let until = plan.count == nil ? from + plan.duration.nanoseconds : Int64.max
-        let share = plan.count.map { ($0 - 1) / workers.count + 1 }
-        let running = workers.map { worker in
-            worker.client.eventLoop.flatSubmit { worker.run(from: from, until: until, count: share) }
-        }
+    /// A signal ends the measurement early.
+    private func measure(_ loads: [Load], _ signals: SignalWatch) async -> BenchOutcome {
+        let (warmup, duration, processes) = (plan.warmup, plan.count == nil ? plan.duration : nil, processes)
+        let share = plan.count.map { ($0 - 1) / loads.count + 1 }
         let interruption = Task {
-            for await _ in signals.listen() {
-                stop()
-                return true
-            }
-            return false
+            guard await signals.listen().contains(where: { _ in true }) else { return false }
+            for load in loads { load.stop() }
+            return true
         }
-        try await Task.sleep(for: .nanoseconds(plan.warmup.nanoseconds))
-        let before = ProcessorSample(processes)
         // CPU time is taken at the end of the measured time, not after the last straggler.
         let sampler = Task {
-            try await Task.sleep(for: .nanoseconds(until == .max ? .max / 4 : plan.duration.nanoseconds))
-            // An open loop has no answer to notice the end by.
-            stop()
-            return ProcessorSample(processes)
+            try? await Task.sleep(for: .nanoseconds(warmup.nanoseconds))
+            let before = ProcessorSample(processes)
+            try? await Task.sleep(for: .nanoseconds(duration?.nanoseconds ?? .max / 4))
+            return (before, ProcessorSample(processes))
         }
-        var record = BenchRecord()
-        for result in running { record.add(try await result.get()) }
-        let end = min(Instant(.now()).nanoseconds, until)
+        let record = await Self.run(loads) { await $0.run(warmup: warmup, duration: duration, count: share) }
         sampler.cancel()
-        let after = (try? await sampler.value) ?? ProcessorSample(processes)
         interruption.cancel()
-        return BenchOutcome(
-            record: record, measured: TimeSpan(nanoseconds: max(end - from, 1)), before: before, after: after,
-            isInterrupted: await interruption.value)
+        let (before, after) = await sampler.value
+        return BenchOutcome(record: record, before: before, after: after, isInterrupted: await interruption.value)
     }
 
-    /// Measures for as long as the body takes.
-    package func run(during body: () async -> Void) async throws -> (record: BenchRecord, span: TimeSpan) {
-        let from = Instant(.now()).nanoseconds
-        let running = workers.map { worker in
-            worker.client.eventLoop.flatSubmit { worker.run(from: from, until: .max, count: nil) }
+    private static func run(_ loads: [Load], _ body: @escaping @Sendable (Load) async -> LoadRecord) async -> LoadRecord
+    {
+        await withTaskGroup(of: LoadRecord.self) { group in
+            for load in loads { group.addTask { await body(load) } }
+            return LoadRecord(sumOf: await group.reduce(into: [LoadRecord]()) { $0.append($1) })
         }
-        await body()
-        stop()
-        let span = TimeSpan(nanoseconds: max(1, Instant(.now()).nanoseconds - from))
-        var record = BenchRecord()
-        for result in running { record.add(try await result.get()) }
-        return (record, span)
     }
 
-    package func stop() {
-        for worker in workers { worker.client.eventLoop.execute { worker.stop() } }
-    }
-
-    package func takeInterval() async throws -> BenchInterval {
-        var sum = BenchInterval()
-        for worker in workers {
-            sum.add(try await worker.client.eventLoop.submit { worker.takeInterval() }.get())
+    /// Shows one moving line while the body runs.
+    private func showing<Value: Sendable>(
+        _ title: String, of loads: [Load], goal: Int?, _ body: () async throws -> Value
+    ) async throws -> Value {
+        guard showsProgress else { return try await body() }
+        return try await LiveLines.draw(on: .error, every: .milliseconds(500), while: body) { elapsed, sinceLast in
+            var (intervals, total): ([LoadRecord], Int) = ([], 0)
+            for load in loads {
+                intervals.append(await load.takeInterval())
+                total += await load.record.succeeded
+            }
+            let (output, interval) = (Output.error, LoadRecord(sumOf: intervals))
+            let rate = Double(interval.succeeded) / max(sinceLast.seconds, 0.001)
+            var parts = [output.styled(title, .dim), "\(Int(elapsed.seconds)) s", "\(grouped(Int(rate))) requests/s"]
+            if interval.succeeded > 0 {
+                let times = [50.0, 99].map { BenchReport.milliseconds(interval.latencies.valueAtPercentile($0)) }
+                parts.append("p50 \(times[0]) ms, p99 \(times[1]) ms")
+            }
+            if let goal { parts.append("\(min(100, total * 100 / goal)) %") }
+            if interval.failed > 0 { parts.append(output.styled("\(grouped(interval.failed)) failed", .red)) }
+            return [parts.joined(separator: "  ")]
         }
-        return sum
     }
+}
 
-    package func close() async throws {
-        for worker in workers { try await worker.client.eventLoop.flatSubmit { worker.client.close() }.get() }
-    }
+struct BenchOutcome: Sendable {
+    let record: LoadRecord
+    let before: ProcessorSample
+    let after: ProcessorSample
+    let isInterrupted: Bool
 }

@@ -48,11 +48,6 @@ package struct NodeProcess: Hashable, Sendable {
         guard fields.count > 12, let user = Int(fields[11]), let system = Int(fields[12]) else { return nil }
         return (user + system) * (1_000_000 / ticks)
     }
-
-    /// This process's own. POSIX fixes `clock` to count microseconds.
-    static var ownMicroseconds: Int {
-        Int(clock())
-    }
 }
 
 /// CPU time of all processes of a run, and of the machine, at one moment.
@@ -62,7 +57,7 @@ struct ProcessorSample: Sendable {
     let machine = MachineTime.now()
 
     init(_ processes: [NodeProcess]) {
-        own = NodeProcess.ownMicroseconds
+        own = Int(ProcessorClock.now / 1_000)
         nodes = processes.map(\.processorMicroseconds)
     }
 }

@@ -4,6 +4,7 @@ import CoterieClient
 import CoterieClientMachine
 import CoterieCommandSupport
 import CoterieDataCommands
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -24,6 +25,7 @@ final class BlackBoxClients: Sendable {
         var closing: [CoterieClient] = []
     }
 
+    let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
     private let seeds: [Endpoint]
     private let clusterName: String?
     private let security: ClientSecurity
@@ -103,10 +105,37 @@ final class BlackBoxClients: Sendable {
         return layout
     }
 
+    /// The route of a load's request through a node. Lower routes are the client processes.
+    func route(toDoor index: Int) -> Int { state.withLock { $0.owners.count } + index }
+
     func close() async {
         let all = state.withLock { $0.owners + $0.doors + $0.closing }
         await withTaskGroup(of: Void.self) { group in
             for client in all { group.addTask { await client.close(grace: .zero) } }
+        }
+    }
+}
+
+/// Requests go through the public, asynchronous client, because a check must see what programs see.
+extension BlackBoxClients: LoadClient {
+    var status: LoadClientStatus { .connected }
+
+    func submit(_ request: consuming LoadRequest, tag: Int, to receiver: any LoadReceiver) {
+        guard case .object(let asked) = request.body else { preconditionFailure("a check sends no rendered request") }
+        let (route, receiver) = (request.route ?? 0, NIOLoopBound(receiver, eventLoop: eventLoop))
+        let index = route - self.route(toDoor: 0)
+        let (client, life): (CoterieClient, Int?) =
+            index < 0 ? (self.client(route).client, self.life(of: route)) : (door(index), nil)
+        Task {
+            var reply: LoadReply
+            do throws(CoterieError) { reply = LoadReply(try await client.perform(asked)) } catch {
+                reply = LoadReply(error)
+            }
+            if let life, life != self.life(of: route) {
+                reply = LoadReply()
+                reply.isAbandoned = true
+            }
+            eventLoop.execute { [reply] in receiver.value.answered(tag, reply) }
         }
     }
 }

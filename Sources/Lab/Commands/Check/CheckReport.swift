@@ -2,6 +2,7 @@
 
 import CoterieCommandSupport
 import CoterieHistory
+import CoterieLoad
 import Foundation
 
 extension CheckRun.Report {
@@ -26,9 +27,9 @@ extension CheckRun.Report {
 
     var summary: Summary {
         Summary(
-            seed: seed, keys: keys, seconds: elapsed.seconds, requests: tally.requests, ok: tally.ok,
-            conditions: tally.conditions, refused: tally.refused, unknown: tally.unknown,
-            mostSiblings: tally.siblings, racesWon: races.won, racesLost: races.lost, numbersDrawn: numbers?.answers,
+            seed: seed, keys: keys, seconds: elapsed.seconds, requests: tally.requests, ok: tally.succeeded,
+            conditions: tally.unmetConditions, refused: tally.refused, unknown: tally.unknown,
+            mostSiblings: tally.maxSiblings, racesWon: races.won, racesLost: races.lost, numbersDrawn: numbers?.answers,
             verdict: word, violations: verdict.findings, pending: verdict.pending)
     }
 
@@ -42,9 +43,9 @@ extension CheckRun.Report {
         let rate = Int(Double(tally.requests) / max(elapsed.seconds, 0.001))
         var lines = [
             "\(grouped(tally.requests)) requests on \(keys) keys in \(Int(elapsed.seconds.rounded())) s "
-                + "(\(grouped(rate))/s, seed \(seed)): \(grouped(tally.ok)) ok, \(grouped(tally.conditions)) "
+                + "(\(grouped(rate))/s, seed \(seed)): \(grouped(tally.succeeded)) ok, \(grouped(tally.unmetConditions)) "
                 + "conditions not met, \(grouped(tally.refused)) refused, \(grouped(tally.unknown)) unknown",
-            "at most \(tally.siblings) siblings of a key were seen",
+            "at most \(tally.maxSiblings) siblings of a key were seen",
             "\(grouped(races.rounds)) races of conditional writes: \(grouped(races.won)) won, \(grouped(races.lost)) lost",
             numbers.map { "\(grouped($0.answers)) numbers drawn by \(grouped($0.calls)) calls of INCR" }
                 ?? "INCR was not checked: that takes a local cluster with the bucket type redis",

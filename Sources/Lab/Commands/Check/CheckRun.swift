@@ -3,6 +3,7 @@
 import CoterieClient
 import CoterieCommandSupport
 import CoterieHistory
+import CoterieLoad
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -26,7 +27,7 @@ struct CheckRun: Sendable {
 
     struct Report: Sendable {
         let verdict: BlackBoxVerdict
-        let tally: HistoryRecorder.Tally
+        let tally: LoadRecord
         let races: ConditionRaces.Tally
         let numbers: NumberAudit?
         let seed: UInt64
@@ -42,25 +43,12 @@ struct CheckRun: Sendable {
         let clients = try BlackBoxClients(
             count: plan.clients, seeds: layout.members.map(\.peer), doors: layout.members.map(\.peer),
             clusterName: layout.clusterName, security: security)
-        do {
-            let report = try await perform(layout, clients, signals)
-            await clients.close()
-            return report
-        } catch {
-            await clients.close()
-            throw error
-        }
+        return try await clients.closing { try await perform(layout, $0, signals) }
     }
 
     private func learnLayout(_ seeds: [Endpoint]) async throws -> Layout {
-        let learning = try BlackBoxClients(count: 1, seeds: seeds, doors: [], security: security)
-        do {
-            let layout = try await learning.layout()
-            await learning.close()
-            return layout
-        } catch {
-            await learning.close()
-            throw error
+        try await BlackBoxClients(count: 1, seeds: seeds, doors: [], security: security).closing {
+            try await $0.layout()
         }
     }
 
@@ -74,30 +62,27 @@ struct CheckRun: Sendable {
                 "there is no bucket type \"\(type)\"" + NearestName.suggestion(for: type, among: known)
                     + " (there are: \(known.joined(separator: ", ")))")
         }
-        let recorder = HistoryRecorder(rules: layout.rules(isDurable: false), seed: seed, retention: retention)
+        let recorder = HistoryRecorder(rules: layout.rules(isDurable: false), retention: retention)
         // What earlier runs have left there would be values that nobody has written.
         let bucket = "check-\(seed)-\(String(UInt64.random(in: .min ... .max), radix: 36))"
         let source = RequestSource(plan: plan, bucketTypes: layout.bucketTypes, bucket: bucket)
-        let load = BlackBoxLoad(source: source, recorder: recorder, clients: clients)
+        let load = BlackBoxWorkload.load(of: source, recorder: recorder, clients: clients, seed: seed)
         let type = plan.bucketTypes.first { layout.bucketType(named: $0)?.kind.holdsContents == true }
         let races = ConditionRaces(
-            (0 ..< clients.doorCount).map {
-                clients.door($0).bucket(bucket + "-races", type: type ?? BucketType.defaultName)
-            }, timeout: plan.timeout)
+            through: clients, type: type ?? BucketType.defaultName, bucket: bucket + "-races", timeout: plan.timeout)
+        let racing = Load(races, through: clients, arrival: .closed(sessions: 1))
         let numbers =
             layout.bucketType(named: "redis") == nil
             ? nil : local.map { OrderNumbers(key: bucket, through: $0.members) }
         let begin = ContinuousClock().now
-        let progress = CheckProgress(output: output, recorder: recorder)
+        let progress = CheckProgress(output: output, load: load)
         let isInterrupted = try await progress.during("load", seconds: seconds) {
-            async let running: Void = load.run()
-            async let racing: Void = races.run()
+            async let running = load.run()
+            async let raced = racing.run()
             async let drawing: Void? = numbers?.run()
             let isCut = try await isCutShort(by: signals)
-            load.stop()
-            races.stop()
-            numbers?.stop()
-            _ = await (running, racing, drawing)
+            for load in [load, racing, numbers?.load] { load?.stop() }
+            _ = await (running, raced, drawing)
             return isCut
         }
         if isInterrupted { Output.error.line("interrupted; checking the history so far (again to abort) …") }
@@ -116,7 +101,7 @@ struct CheckRun: Sendable {
         }
         verdict.wrongAnswers = races.tally.violations + (numbers?.audit.violations ?? [])
         return Report(
-            verdict: verdict, tally: recorder.tally, races: races.tally, numbers: numbers?.audit, seed: seed,
+            verdict: verdict, tally: await load.record, races: races.tally, numbers: numbers?.audit, seed: seed,
             keys: source.keys.count, elapsed: elapsed, isInterrupted: isInterrupted)
     }
 

@@ -4,6 +4,7 @@
 import CoterieCausality
 import CoterieClient
 import CoterieHistory
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieSimulation
@@ -102,14 +103,14 @@ struct FinalReading: Sendable {
         request.options.r = .all
         request.options.timeout = .seconds(5)
         let door = (turn + key.key.readableBytes) % clients.doorCount
-        let record = process.flatMap { recorder?.call(request, by: $0, isCounted: false) }
+        let record = process.flatMap { recorder?.call(request, by: $0) }
         do throws(CoterieError) {
             let reply = try await clients.door(door).perform(request)
-            if let record { recorder?.complete(record, with: reply, isCounted: false) }
+            if let record { recorder?.complete(record, with: LoadReply(reply)) }
             guard case .object(let object) = reply.result else { return settled }
             settled.object = object
         } catch {
-            if let record { recorder?.complete(record, with: error, isCounted: false) }
+            if let record { recorder?.complete(record, with: LoadReply(error)) }
             settled.problem = "cannot be read at r=all: \(error.message)"
             return settled
         }

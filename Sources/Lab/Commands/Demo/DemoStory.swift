@@ -2,11 +2,13 @@
 
 import CoterieClient
 import CoterieHTTP
+import CoterieLoad
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
 import Foundation
+import Histogram
 import NIOCore
 
 /// The story, from an empty directory to the end.
@@ -16,6 +18,9 @@ struct DemoStory: Sendable {
     let keys: Int
     let seconds: Int
 
+    /// Two of three replicas for every read and write. Fallbacks count, as they do by default.
+    private static let options = RequestOptions(r: .count(2), w: .count(2), timeout: .seconds(5))
+
     private var cluster: LocalCluster { stage.cluster }
     private var first: Member { cluster.members[0] }
     private var second: Member { cluster.members[1] }
@@ -23,19 +28,15 @@ struct DemoStory: Sendable {
     func tell() async throws {
         try await stage.start(narrator)
         try await shop()
-        let client = try stage.client()
-        let load = DemoLoad(keys: keys)
-        do {
-            let victim = try await killUnderLoad(client, load)
-            try await comeBack(victim, client, load)
-            try await powerCut(client, load)
+        let space = KeySpace(count: keys, type: BucketType.defaultName, bucket: "load")
+        let ledger = LedgerWorkload(space, options: Self.options)
+        try await LoadTarget(.native, members: cluster.members).withClient { client in
+            let victim = try await killUnderLoad(client, ledger)
+            try await comeBack(victim, ledger)
+            try await powerCut(client, ledger)
             try await OrderedStory(stage: stage, narrator: narrator).tell()
-            try await growAndShrink(client, load)
-        } catch {
-            await client.close(grace: .zero)
-            throw error
+            try await growAndShrink(client, ledger)
         }
-        await client.close(grace: .zero)
         try await end()
     }
 
@@ -88,36 +89,36 @@ struct DemoStory: Sendable {
 
     // MARK: Failures
 
-    private func killUnderLoad(_ client: CoterieClient, _ load: DemoLoad) async throws -> Member {
+    private func killUnderLoad(_ client: any LoadClient, _ ledger: LedgerWorkload) async throws -> Member {
         narrator.act("A node is killed under load")
         let victim = try owner(of: "alice", in: "carts")
         narrator.say("16 clients write and read \(keys) keys at R=W=2, each write fsynced by its owners.")
         narrator.say("\(victim.name) owns a replica of Alice's cart and of three fifths of all keys.")
-        var phases: [Int] = []
-        try await running(load, client) {
+        let (phases, stale) = try await running(ledger, client) { load in
             try await Task.sleep(for: .seconds(seconds))
-            narrator.say("\(count(load.tally(of: load.currentPhase))), then:")
+            narrator.say("\(count(await load.record)), then:")
             narrator.command("coterie local kill \(victim.name)")
             await cluster.kill([victim])
-            phases.append(load.endPhase())
+            load.endPhase()
             try await Task.sleep(for: .seconds(1))
-            phases.append(load.endPhase())
+            load.endPhase()
             try await Task.sleep(for: .seconds(seconds))
         }
-        phases.append(load.endPhase())
-        let (before, during, after) = (load.tally(of: phases[0]), load.tally(of: phases[1]), load.tally(of: phases[2]))
+        let (before, during, after) = (phases[0], phases[1], phases[2])
         narrator.say("\(count(before)) of those begun before the kill,")
         narrator.say("\(count(during)) of those begun within a second of it,")
         narrator.say("\(count(after)) of those begun later.")
-        check(before + during + after)
-        narrator.claim("writes and reads went on without \(victim.name)", after.writes > 0 && after.reads > 0)
+        check(LoadRecord(sumOf: phases), staleReads: stale)
+        narrator.claim(
+            "writes and reads went on without \(victim.name)", after.writes.totalCount > 0 && after.reads.totalCount > 0
+        )
         narrator.claim(
             "with two of three replicas left, no write's outcome is unknown", after.unknown == 0,
             "\(after.unknown) are")
         return victim
     }
 
-    private func comeBack(_ victim: Member, _ client: CoterieClient, _ load: DemoLoad) async throws {
+    private func comeBack(_ victim: Member, _ ledger: LedgerWorkload) async throws {
         narrator.act("It comes back")
         narrator.command("coterie local start \(victim.name)")
         try await start([victim])
@@ -128,7 +129,9 @@ struct DemoStory: Sendable {
             "It missed \(seconds + 1) seconds of writes. The other nodes kept them as hints, and hand them over; reads at R=3 "
                 + "compare the replicas and mend what is still stale:")
         let all = RequestOptions(r: .all, timeout: .seconds(10))
-        await claimNothingLost(load, through.bucket("load"), options: all, "with \(victim.name) back, at R=3")
+        var target = LoadTarget(.native, members: [victim])
+        target.settings.routing = .seeds
+        try await claimNothingLost(ledger, target, options: all, "with \(victim.name) back, at R=3")
         await through.close()
         let status = await cluster.status()
         func sum(_ counter: String) -> Int { status.nodes.compactMap { $0.status?.counters[counter] }.reduce(0, +) }
@@ -138,42 +141,37 @@ struct DemoStory: Sendable {
         )
     }
 
-    private func powerCut(_ client: CoterieClient, _ load: DemoLoad) async throws {
+    private func powerCut(_ client: any LoadClient, _ ledger: LedgerWorkload) async throws {
         narrator.act("All nodes are killed at once, in mid-write")
-        try await running(load, client) {
+        _ = try await running(ledger, client) { load in
             try await Task.sleep(for: .seconds(seconds))
-            try await load.writesEveryKey()
-            narrator.say(count(load.tally(of: load.currentPhase)) + ", then:")
+            try await ledger.awaitEveryKey()
+            narrator.say(count(await load.record) + ", then:")
             narrator.command("coterie local kill \(cluster.members.map(\.name).joined(separator: " "))")
             await cluster.kill(cluster.members)
         }
-        load.endPhase()
         narrator.claim("none of the five runs", cluster.members.allSatisfy { cluster.process(of: $0) == nil })
         narrator.command("coterie local up")
         try await start(cluster.members)
         narrator.say("The last writes may have counted a fallback. Reads see those once its hints are delivered.")
         try await ClusterWatch(cluster: cluster).heals(within: .seconds(60))
-        let fresh = try stage.client()
-        await claimNothingLost(load, fresh.bucket("load"), options: DemoLoad.options, "after the restart, at R=2")
-        await fresh.close()
+        try await claimNothingLost(ledger, LoadTarget(.native, members: cluster.members), "after the restart, at R=2")
     }
 
-    private func growAndShrink(_ client: CoterieClient, _ load: DemoLoad) async throws {
+    private func growAndShrink(_ client: any LoadClient, _ ledger: LedgerWorkload) async throws {
         narrator.act("The cluster grows and shrinks under load")
         narrator.say("A sixth node takes over a sixth of all slots from the five, then hands it back:")
         let growth = LocalGrowth(directory: cluster.directory, output: narrator.output, indent: "   ")
-        load.endPhase()
-        try await running(load, client) {
+        let (phases, stale) = try await running(ledger, client) { _ in
             narrator.command("coterie local add-node")
             let names = try await growth.add().map(\.name)
             try await Task.sleep(for: .seconds(seconds))
             narrator.command("coterie local remove-node \(names.joined(separator: " "))")
             try await growth.remove(names)
         }
-        let tally = load.tally(of: load.endPhase())
-        narrator.say("\(count(tally)) meanwhile.")
-        check(tally)
-        await claimNothingLost(load, client.bucket("load"), options: DemoLoad.options, "afterwards, at R=2")
+        narrator.say("\(count(phases[0])) meanwhile.")
+        check(phases[0], staleReads: stale)
+        try await claimNothingLost(ledger, LoadTarget(.native, members: cluster.members), "afterwards, at R=2")
     }
 
     private func end() async throws {
@@ -189,32 +187,37 @@ struct DemoStory: Sendable {
         try await LocalStartup(cluster: cluster, output: narrator.output, indent: "   ").start(members)
     }
 
-    /// Runs `body` while the load runs, and ends the load.
-    private func running(_ load: DemoLoad, _ client: CoterieClient, _ body: () async throws -> Void) async throws {
-        let task = Task { await load.run(client.bucket("load")) }
-        do {
-            try await body()
-        } catch {
-            task.cancel()
-            await task.value
-            throw error
-        }
+    /// Runs the load for as long as the body takes.
+    private func running(_ ledger: LedgerWorkload, _ client: any LoadClient, _ body: (Load) async throws -> Void)
+        async throws -> (phases: [LoadRecord], staleReads: Int)
+    {
+        let (load, staleBefore) = (Load(ledger, through: client, arrival: .closed(sessions: 16)), ledger.staleReads)
+        async let running = load.run()
+        try await body(load)
         load.stop()
-        await task.value
+        _ = await running
+        return (await load.phases, ledger.staleReads - staleBefore)
     }
 
-    private func check(_ tally: DemoTally) {
-        narrator.claim("no request failed", tally.failed == 0, "\(tally.failed) did: \(tally.firstFailure ?? "")")
+    private func check(_ record: LoadRecord, staleReads: Int) {
+        let errors = record.errors.map { "\($0.key): \($0.value.example)" }.sorted().joined(separator: "; ")
+        narrator.claim("no request failed", record.notApplied == 0, "\(record.notApplied) did: \(errors)")
         narrator.claim(
-            "every read answered what was acknowledged before, or newer", tally.staleReads == 0,
-            "\(tally.staleReads) did not")
+            "every read answered what was acknowledged before, or newer", staleReads == 0, "\(staleReads) did not")
     }
 
-    private func claimNothingLost(_ load: DemoLoad, _ bucket: Bucket, options: RequestOptions, _ when: String) async {
-        let (lost, unread) = await load.lost(bucket, options: options)
-        narrator.claim("every key could be read \(when)", unread == nil, unread ?? "")
+    private func claimNothingLost(
+        _ ledger: LedgerWorkload, _ target: LoadTarget, options: RequestOptions = DemoStory.options, _ when: String
+    ) async throws {
+        var (lost, unread): ([String], LoadFailure?) = ([], nil)
+        do {
+            lost = try await target.withClient { try await ledger.lostWrites(through: $0, options: options) }
+        } catch let failure as LoadFailure {
+            unread = failure
+        }
+        narrator.claim("every key could be read \(when)", unread == nil, unread?.description ?? "")
         narrator.claim(
-            "none of \(load.acknowledgedKeys) keys lost an acknowledged write", lost.isEmpty && unread == nil,
+            "none of \(ledger.acknowledgedKeys) keys lost an acknowledged write", lost.isEmpty && unread == nil,
             "\(lost.count) did: \(lost.first ?? "")")
     }
 
@@ -230,9 +233,9 @@ struct DemoStory: Sendable {
 
     private func text(_ fetched: Fetched) -> [String] { fetched.values.map { String(buffer: $0.value) }.sorted() }
 
-    private func count(_ tally: DemoTally) -> String {
+    private func count(_ tally: LoadRecord) -> String {
         let unknown = tally.unknown > 0 ? ", \(tally.unknown) unknown" : ""
-        return "\(tally.writes) writes and \(tally.reads) reads acknowledged\(unknown)"
+        return "\(tally.writes.totalCount) writes and \(tally.reads.totalCount) reads acknowledged\(unknown)"
     }
 
     private func receipt(_ receipt: Receipt) -> String {

@@ -2,6 +2,7 @@
 
 import CoterieClient
 import CoterieCommandSupport
+import CoterieLoad
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -72,12 +73,12 @@ struct OrderedStory: Sendable {
         while numbers.audit.answers < before + 50, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(20))
         }
-        numbers.stop()
+        numbers.load.stop()
         await drawing
-        let audit = numbers.audit
+        let (audit, failure) = (numbers.audit, await numbers.load.record.firstFailure)
         narrator.say("\(grouped(audit.answers)) numbers were drawn, and \(audit.calls - audit.answers) calls failed.")
         narrator.claim(
-            "numbers were drawn until the end", before > 0 && audit.answers >= before + 50, numbers.firstFailure ?? "")
+            "numbers were drawn until the end", before > 0 && audit.answers >= before + 50, failure?.description ?? "")
         narrator.claim(
             "no number was drawn twice, or after a higher one", audit.violations.isEmpty, audit.violations.first ?? "")
     }

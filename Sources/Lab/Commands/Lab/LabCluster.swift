@@ -2,7 +2,9 @@
 // of a production system.
 
 import CoterieClient
+import CoterieHistory
 import CoterieLab
+import CoterieLoad
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -38,42 +40,46 @@ struct LabCluster: Sendable {
     /// Loads a fresh bucket and measures one setting on it. Ended early where the task is cancelled: what was measured until
     /// then is returned.
     func measure(_ setting: QuorumSetting, _ plan: LabPlan, bucket: String) async throws -> LabRecord {
-        let loop = group.next()
-        let seeds = stage.cluster.members.map(\.peer)
-        let clients = try await loop.submit {
-            func client(in zone: String?) -> LoopClient {
-                let client = LoopClient(seeds: seeds, settings: plan.clientSettings(in: zone), eventLoop: loop)
-                client.start()
-                return client
-            }
-            let zones: [String?] = plan.clientZones.isEmpty ? [nil] : Set(plan.clientZones).sorted()
-            return zones.map { LabWorker.Clients(zone: $0, writer: client(in: $0), reader: client(in: $0)) }
-        }.get()
-        let worker = LabWorker(plan, setting, bucket: bucket, clients: clients)
-        let result: Result<LabRecord, any Error>
-        do {
-            result = .success(try await measure(plan, worker, on: loop))
-        } catch {
-            result = .failure(error)
+        let workload = LabWorkload(plan, setting, bucket: bucket)
+        let targets = workload.zones.flatMap { repeatElement(plan.target(stage.cluster.members, in: $0), count: 2) }
+        let rule = BucketRule(n: setting.n, kind: .siblings, sloppy: setting.sloppy ?? true)
+        let recorder = plan.keepsHistory ? HistoryRecorder(rules: ["n\(setting.n)": rule]) : nil
+        return try await NativeClient(targets, on: group.next()).closing { client in
+            var record = try await measure(workload, plan, client, recorder)
+            record.history = recorder?.history
+            return record
         }
-        for client in clients.flatMap({ [$0.writer, $0.reader] }) { try await Self.close(client, on: loop) }
-        return try result.get()
     }
 
-    private func measure(_ plan: LabPlan, _ worker: LabWorker, on loop: any EventLoop) async throws -> LabRecord {
-        _ = try await Self.outcome(of: worker, on: loop) { $0.load() }.get()
+    private func measure(_ workload: LabWorkload, _ plan: LabPlan, _ client: NativeClient, _ recorder: HistoryRecorder?)
+        async throws -> LabRecord
+    {
+        func scan(_ keys: SequenceWorkload) async throws {
+            await Load(keys, through: client, arrival: .closed(sessions: 64), history: recorder).run()
+            if let failure = keys.failure { throw failure }
+        }
+        func run(for span: TimeSpan, seed: UInt64) async -> LoadRecord {
+            workload.resetRecord()
+            let load = Load(workload, through: client, arrival: .open(rate: plan.rate), history: recorder, seed: seed)
+            return await load.run(duration: span)
+        }
+        try await scan(workload.loading())
         // What is asked first takes longer: connections are made, memory is fetched.
-        _ = try await Self.outcome(of: worker, on: loop) { $0.measure(for: Self.warming) }.get()
+        _ = await run(for: Self.warming, seed: plan.seed &+ 1)
+        let owners = try await client.layout.map { layout in
+            KeyOwners(layout: layout, groups: workload.keys.map { Int(layout.partition(for: $0).rawValue) })
+        }
         try Task.checkCancellation()
         let before = await LabCounters(of: stage.cluster)
         let play = try faults.map { try LabFaultPlay($0, on: stage.cluster, network: network, seed: plan.seed) }
         let begin = ContinuousClock().now
         let breaking = play.map { play in Task { try await play.run() } }
-        let measured = await Self.outcome(of: worker, on: loop) { $0.measure(for: plan.duration) }
+        let measured = await run(for: plan.duration, seed: plan.seed)
         breaking?.cancel()
         let broken = await breaking?.result
         await play?.close()
-        var record = try measured.get()
+        var record = workload.record
+        (record.owners, record.errors) = (owners, measured.errors.mapValues { $0.count })
         record.cost = await LabCounters(of: stage.cluster).cost(since: before, requests: record.requests)
         record.faults = play?.noted(since: begin) ?? []
         // Whoever is told to end does not wait until all is healed.
@@ -81,34 +87,10 @@ struct LabCluster: Sendable {
         if case .failure(let error) = broken, !(error is CancellationError) { throw error }
         try await play?.heal()
         if plan.keepsHistory || play != nil {
-            let end = try await Self.outcome(of: worker, on: loop) { $0.conclude() }.get()
-            (record.lost, record.history) = (end.lost, end.history)
+            try await scan(workload.countingLosses())
+            record.lost = workload.record.lost
         }
         return record
-    }
-
-    @inline(never)
-    private static func outcome(
-        of worker: LabWorker, on loop: any EventLoop,
-        _ phase: @escaping @Sendable (LabWorker) -> EventLoopFuture<LabRecord>
-    ) async -> Result<LabRecord, any Error> {
-        let running = loop.flatSubmit { phase(worker) }
-        return await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in running.whenComplete { continuation.resume(returning: $0) }
-            }
-        } onCancel: {
-            loop.execute { worker.stop() }
-        }
-    }
-
-    @inline(never)
-    private static func close(_ client: LoopClient, on loop: any EventLoop) async throws {
-        try await loop.flatSubmit {
-            let closed = loop.makePromise(of: Void.self)
-            client.close { closed.succeed() }
-            client.abort()
-            return closed.futureResult
-        }.get()
     }
 
     /// Ends all processes and removes their data.

@@ -4,6 +4,7 @@ import CoterieClient
 import CoterieCommandSupport
 import CoterieHistory
 import CoterieLab
+import CoterieLoad
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -67,7 +68,7 @@ struct LabFaultPlay: Sendable {
             count: 1, seeds: layout.members.map(\.peer), doors: [], clusterName: layout.clusterName)
         play = ProcessPlay(
             scenario: faults.scenario, plan: .nobody, cluster: cluster, layout: layout, clients: clients,
-            recorder: HistoryRecorder(rules: [:], seed: seed), seed: seed,
+            recorder: HistoryRecorder(rules: [:]), seed: seed,
             standing: { network.fault(from: $0, to: $1) })
     }
 

@@ -1,6 +1,7 @@
 // What clients do in a measurement, and when: the same for the cluster and for its model.
 
 import CoterieLab
+import CoterieLoad
 import CoteriePrimitives
 import Foundation
 
@@ -8,27 +9,18 @@ import Foundation
 struct LabLoad: RequestSource {
     private let mix: RequestMix
     private let rate: Double
-    private let keys: Int
-    private let zipfian: Zipfian
+    private let chooser: KeyChooser
 
     init(_ plan: LabPlan) {
-        (mix, rate, keys) = (plan.workload, plan.rate, plan.keys)
-        zipfian = Zipfian(n: plan.keys, theta: LabPlan.theta)
+        (mix, rate) = (plan.workload, plan.rate)
+        chooser = KeyChooser(mix.popularity, keys: plan.keys)
     }
 
-    /// Exponential gaps are what makes arrivals independent of each other.
-    func wait(_ draws: inout SeededGenerator) -> Double { -log(1 - draws.unit()) / rate * 1_000 }
+    func wait(_ draws: inout SeededGenerator) -> Double { Load.Arrival.gap(at: rate, &draws) * 1_000 }
 
     func operation(_ draws: inout SeededGenerator) -> RequestMix.Operation { mix.operation(for: draws.unit()) }
 
-    func key(among count: Int, _ draws: inout SeededGenerator) -> Int {
-        switch mix.popularity {
-        case .uniform: draws.below(keys)
-        // The hot ranks are spread over the whole space, one to one.
-        case .zipfian: zipfian.rank(draws.unit()) &* 2_654_435_761 % keys
-        case .latest: count - 1 - zipfian.rank(draws.unit())
-        }
-    }
+    func key(among count: Int, _ draws: inout SeededGenerator) -> Int { chooser.draw(among: count, &draws) }
 
     /// Up to a tenth of a second, short times as likely as long ones: clients seldom read so soon what another has written, and it is
     /// then that reads are stale. Every third time twice: the second read shows what the first has repaired.

@@ -4,6 +4,7 @@ import CoterieClient
 import CoterieHistory
 import CoterieLab
 import CoterieLatency
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -24,12 +25,10 @@ struct LabPlan: Sendable {
     /// Each request comes from one of these zones, each entry as likely. Empty: clients have no zone.
     var clientZones: [String] = []
 
-    /// The skew of YCSB's zipfian keys.
-    static let theta = 0.99
     /// How many requests may be under way: what comes on top is counted as refused.
     static let maxInFlight = 20_000
 
-    func clientSettings(in zone: String?) -> ClientSettings {
+    func target(_ members: [Member], in zone: String?) -> LoadTarget {
         var settings = ClientSettings()
         settings.zone = zone
         settings.name = "coterie lab"
@@ -37,7 +36,9 @@ struct LabPlan: Sendable {
         settings.maxInFlightPerConnection = Self.maxInFlight
         // What is measured is one request, not the better of two.
         settings.hedgeAfter = nil
-        return settings
+        var target = LoadTarget(.native, members: members)
+        target.settings = settings
+        return target
     }
 
     func options(_ setting: QuorumSetting) -> RequestOptions {

@@ -1,17 +1,17 @@
 // Clients at different nodes race for the same key with conditional puts and deletes, round after round. Each round is checked when
 // it ends, and the key's next round begins with the value that the last one left.
 
+import CoterieCausality
 import CoterieClient
-import CoterieCommandSupport
 import CoterieHistory
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 import NIOCore
-import Synchronization
 
-/// Runs rounds until it is stopped.
-final class ConditionRaces: Sendable {
+/// For a closed loop of one session, which only begins the first round. Each racer's part in a round is one turn.
+final class ConditionRaces: LoadWorkload {
     struct Tally: Sendable {
         var rounds = 0
         /// Conditional writes that were applied, and those whose condition failed.
@@ -21,113 +21,127 @@ final class ConditionRaces: Sendable {
         var violations: [String] = []
     }
 
-    private typealias Timed = TimedOperation<ConditionRound.Operation>
+    private struct Racer {
+        var node: Int
+        var mode: OrderedMode
+        var writesLeft = 3
+        /// For the read that ends a round: how many more nodes may be asked.
+        var closingAttempts: Int?
+        var called = 0
+        /// The write in flight.
+        var swap: (from: Int?, to: Int?)?
+    }
 
-    private static let (racers, writesPerRacer, keys) = (4, 3, 8)
+    private static let (racerCount, keyCount) = (4, 8)
 
-    /// The same unused bucket, through each node.
-    private let buckets: [Bucket]
+    private(set) var tally = Tally()
+    private let clients: BlackBoxClients
+    private let bucket: KeySpace
     private let timeout: TimeSpan
-    private let state = Mutex(Tally())
+    private var keys: [(key: ObjectKey, value: Int?)]
+    private var round = ConditionRound()
+    private var racers: [Racer] = []
+    private var (started, finished) = (0, 0)
+    private var hasBegun = false
     /// Orders calls and returns, and names values and keys.
-    private let ticks = Atomic(0)
-    private let isStopping = Atomic(false)
+    private var ticks = 0
 
-    init(_ buckets: [Bucket], timeout: TimeSpan) { (self.buckets, self.timeout) = (buckets, timeout) }
+    /// - Parameter bucket: an unused one.
+    init(through clients: BlackBoxClients, type: String, bucket: String, timeout: TimeSpan) {
+        let space = KeySpace(count: Self.keyCount, type: type, bucket: bucket)
+        (self.clients, self.bucket, self.timeout, keys) = (clients, space, timeout, space.map { ($0, nil) })
+    }
 
-    var tally: Tally { state.withLock { $0 } }
+    private var place: Int { tally.rounds % Self.keyCount }
 
-    func stop() { isStopping.store(true, ordering: .relaxed) }
+    private func tick() -> Int {
+        ticks += 1
+        return ticks
+    }
 
-    private func tick() -> Int { ticks.add(1, ordering: .sequentiallyConsistent).newValue }
+    func next(in session: Int, due: Instant) -> LoadStep { exchange(&hasBegun, with: true) ? .end : beginRound() }
 
-    func run() async {
-        var keys = (0 ..< Self.keys).map { _ in (name: "k\(tick())", value: Int?.none) }
-        var number = 0
-        while !isStopping.load(ordering: .relaxed), !Task.isCancelled {
-            let key = keys[number % keys.count]
-            var round = ConditionRound(initial: key.value, operations: await race(for: key.name, firstNode: number))
-            var last: Fetched?
-            for node in buckets.indices where last == nil {
-                last = await read(key.name, buckets[(number + node) % buckets.count], .all, into: &round.operations)
-            }
-            let violation = round.violation
-            note(round, violation.map { "linearizability: \(buckets[0].name)/\(key.name): \($0)" })
-            if let last, !round.isOpen, violation == nil {
-                keys[number % keys.count].value = Self.values(last).first
-            } else {
-                keys[number % keys.count] = ("k\(tick())", nil)
-            }
-            number += 1
-            await pause(.milliseconds(10))
+    private func beginRound() -> LoadStep {
+        (round, started, finished) = (ConditionRound(initial: keys[place].value), 0, 0)
+        return .later(Array(repeating: .milliseconds(10), count: Self.racerCount)) { [self] session in
+            let racer = Racer(node: tally.rounds + started, mode: started.isMultiple(of: 2) ? .default : .all)
+            racers.set(racer, ofSession: session)
+            started += 1
+            return ask(.get, in: session, called: tick())
         }
     }
 
-    private func race(for key: String, firstNode: Int) async -> [Timed] {
-        await withTaskGroup(of: [Timed].self) { group in
-            for racer in 0 ..< Self.racers {
-                let bucket = buckets[(firstNode + racer) % buckets.count]
-                group.addTask { [self] in
-                    var operations: [Timed] = []
-                    for _ in 0 ..< Self.writesPerRacer {
-                        let mode: OrderedMode = racer.isMultiple(of: 2) ? .default : .all
-                        guard let seen = await read(key, bucket, mode, into: &operations) else { break }
-                        if let written = await replace(seen, key, bucket) { operations.append(written) }
-                    }
-                    return operations
-                }
-            }
-            return await group.reduce(into: []) { $0 += $1 }
+    func answered(_ reply: LoadReply, in session: Int, due: Instant, at now: Instant) -> LoadStep {
+        let racer = racers[session]
+        func log(_ operation: ConditionRound.Operation, isAnswered: Bool = true) {
+            let returned = isAnswered ? tick() : nil
+            round.operations.append(TimedOperation(operation, called: racer.called, returned: returned))
         }
+        if let (old, new) = racer.swap {
+            if reply.failure == nil || reply.failure?.outcome == .unknown {
+                log(.swap(from: old, to: new), isAnswered: reply.failure == nil)
+            } else if reply.failure?.isUnmetCondition == true {
+                log(.refused(expecting: old))
+            }
+            racers[session].swap = nil
+            return racer.writesLeft > 0 ? .send(ask(.get, in: session, called: tick())) : finish(session)
+        }
+        guard case .object(let object) = reply.native?.result else { return finish(session) }
+        // Bytes that no racer wrote count as 0, which none writes.
+        let values = reply.values.map { Int(String(buffer: $0)) ?? 0 }
+        log(.read(values))
+        guard racer.closingAttempts == nil else { return endRound(finding: values) }
+        return .send(replace(object, values.first, in: session))
+    }
+
+    /// The last racer to finish reads what the round has left, through one node after the other.
+    private func finish(_ session: Int) -> LoadStep {
+        if racers[session].closingAttempts == nil { finished += 1 }
+        guard finished == Self.racerCount else { return .done }
+        let attempts = racers[session].closingAttempts ?? clients.doorCount
+        guard attempts > 0 else { return endRound(finding: nil) }
+        racers[session] = Racer(node: tally.rounds + attempts, mode: .all, closingAttempts: attempts - 1)
+        return .send(ask(.get, in: session, called: tick()))
+    }
+
+    /// Writes on the condition that the key is as it was seen.
+    private func replace(_ seen: CausalObject, _ old: Int?, in session: Int) -> LoadRequest {
+        let called = tick()
+        let new = old != nil && Int.random(in: 0 ..< 4) == 0 ? nil : called
+        let vtags = seen.siblings.map { vtag(of: $0.dot) }
+        let condition: Condition = old == nil ? .absent : Bool.random() ? .anyVtag(vtags) : .unmodified(seen.context)
+        racers[session].swap = (old, new)
+        racers[session].writesLeft -= 1
+        guard let new else { return ask(.delete(context: nil, condition: condition), in: session, called: called) }
+        let content = Content(ByteBuffer(string: "\(new)"))
+        return ask(.put(content, context: nil, condition: condition), in: session, called: called)
     }
 
     /// The mode is explicit, because the bucket type may have another. A plain read asks a majority of the owners.
-    private func options(_ mode: OrderedMode) -> RequestOptions {
+    private func ask(_ operation: Operation, in session: Int, called: Int) -> LoadRequest {
+        racers[session].called = called
+        let node = racers[session].node % clients.doorCount
         var options = RequestOptions(r: .quorum, pr: .quorum, sloppy: false, notfoundOK: true)
-        (options.ordered, options.timeout) = (mode, timeout)
-        return options
+        (options.ordered, options.timeout) = (operation.isWrite ? .default : racers[session].mode, timeout)
+        // The client library names a conditional write too, so that it may be repeated.
+        if operation.isWrite { options.operationID = clients.door(node).newOperationID() }
+        let request = ClientRequest(key: keys[place].key, operation: operation, options: options)
+        return LoadRequest(.object(request), route: clients.route(toDoor: node))
     }
 
-    private func read(_ key: String, _ bucket: Bucket, _ mode: OrderedMode, into log: inout [Timed]) async -> Fetched? {
-        let called = tick()
-        guard let fetched = try? await bucket.get(key, options: options(mode)) else { return nil }
-        log.append(Timed(.read(Self.values(fetched)), called: called, returned: tick()))
-        return fetched
-    }
-
-    /// Writes on the condition that the key is as it was seen. Nil if that failed without an effect or an answer.
-    private func replace(_ seen: Fetched, _ key: String, _ bucket: Bucket) async -> Timed? {
-        let (old, called) = (Self.values(seen).first, tick())
-        let new = old != nil && Int.random(in: 0 ..< 4) == 0 ? nil : called
-        let condition: Condition =
-            old == nil ? .absent : Bool.random() ? .anyVtag(seen.vtags) : .unchanged(since: seen.context)
-        do throws(CoterieError) {
-            if let new {
-                try await bucket.put(key, "\(new)", condition: condition, options: options(.default))
-            } else {
-                try await bucket.delete(key, condition: condition, options: options(.default))
-            }
-            return Timed(.swap(from: old, to: new), called: called, returned: tick())
-        } catch {
-            if error.outcome == .unknown { return Timed(.swap(from: old, to: new), called: called, returned: nil) }
-            guard error.code == .preconditionFailed else { return nil }
-            return Timed(.refused(expecting: old), called: called, returned: tick())
+    private func endRound(finding values: [Int]?) -> LoadStep {
+        let (violation, place) = (round.violation, place)
+        for timed in round.operations where timed.returned != nil {
+            if case .swap = timed.operation { tally.won += 1 }
+            if case .refused = timed.operation { tally.lost += 1 }
         }
-    }
-
-    /// Bytes that no racer wrote count as 0, which none writes.
-    private static func values(_ fetched: Fetched) -> [Int] {
-        fetched.values.map { Int(String(buffer: $0.value)) ?? 0 }
-    }
-
-    private func note(_ round: ConditionRound, _ violation: String?) {
-        state.withLock { tally in
-            tally.rounds += 1
-            for timed in round.operations where timed.returned != nil {
-                if case .swap = timed.operation { tally.won += 1 }
-                if case .refused = timed.operation { tally.lost += 1 }
-            }
-            if let violation, tally.violations.count < 3 { tally.violations.append(violation) }
+        if let violation, tally.violations.count < 3 {
+            tally.violations.append("linearizability: \(keys[place].key): \(violation)")
         }
+        let isKnown = values != nil && !round.isOpen && violation == nil
+        let next = isKnown ? (keys[place].key, values?.first) : (bucket.key(named: "n\(tick())"), nil)
+        keys[place] = next
+        tally.rounds += 1
+        return beginRound()
     }
 }

@@ -1,14 +1,11 @@
 // Processor time, which does not count what other processes take.
 
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
+import CoterieGateway
 
-enum ProcessorClock {
-    /// Of this process, in nanoseconds. (`clock` counts in millionths of a second wherever POSIX is kept to.)
-    static var now: Int64 { Int64(clock()) * 1_000 }
+package enum ProcessorClock {
+    /// Of this process, in nanoseconds.
+    package static var now: Int64 {
+        let (user, system) = ThisProcess.cpuMicroseconds
+        return Int64(user + system) * 1_000
+    }
 }

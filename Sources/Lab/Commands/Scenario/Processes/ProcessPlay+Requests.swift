@@ -3,6 +3,7 @@
 
 import CoterieClient
 import CoterieHistory
+import CoterieLoad
 import CoteriePrimitives
 import CoterieRing
 import CoterieSimulation
@@ -19,8 +20,8 @@ extension ProcessPlay {
         do {
             call = try state.withLock { state in
                 try state.requests.call(
-                    request, fresh: { recorder.make { _, fresh in fresh() } },
-                    record: { recorder.call($0, by: process, isCounted: false) })
+                    request, fresh: { recorder.freshValue() },
+                    record: { recorder.call($0, by: process) })
             }
         } catch let missing as StepRequests.MissingContext {
             miss(missing.text, at: step.place)
@@ -53,11 +54,11 @@ extension ProcessPlay {
             if let index, clients.life(of: index) != life {
                 (observed, unmet) = state.withLock { $0.requests.complete(step, failing: ObservedAnswer(.unknown)) }
             } else {
-                recorder.complete(record, with: reply, isCounted: false)
+                recorder.complete(record, with: LoadReply(reply))
                 (observed, unmet) = state.withLock { $0.requests.complete(step, with: reply) }
             }
         } catch {
-            if request.ends(with: error.errorCode) { recorder.complete(record, with: error, isCounted: false) }
+            if request.ends(with: error.errorCode) { recorder.complete(record, with: LoadReply(error)) }
             let failed = ObservedAnswer(error.outcome == .unknown ? .unknown : .refused, code: error.errorCode)
             (observed, unmet) = state.withLock { $0.requests.complete(step, failing: failed) }
         }

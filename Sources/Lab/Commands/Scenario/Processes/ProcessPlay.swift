@@ -5,6 +5,7 @@ import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
 import CoterieHistory
+import CoterieLoad
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -22,7 +23,8 @@ final class ProcessPlay: Sendable {
     let layout: Layout
     let clients: BlackBoxClients
     let recorder: HistoryRecorder
-    let load: BlackBoxLoad
+    let source: RequestSource
+    let load: Load
     let network: NetworkFaultBook
     let state: Mutex<State>
     private let begin = ContinuousClock().now
@@ -59,11 +61,8 @@ final class ProcessPlay: Sendable {
         self.recorder = recorder
         state = Mutex(State(generator: SeededGenerator(seed: seed)))
         network = NetworkFaultBook(faults: ClusterFaults(cluster: cluster), seed: seed, standing: standing)
-        load = BlackBoxLoad(
-            source: RequestSource(plan: plan, bucketTypes: layout.bucketTypes, bucket: ScenarioKey.bucket),
-            recorder: recorder,
-            clients: clients,
-            operations: plan.operations)
+        source = RequestSource(plan: plan, bucketTypes: layout.bucketTypes, bucket: ScenarioKey.bucket)
+        load = BlackBoxWorkload.load(of: source, recorder: recorder, clients: clients, seed: seed)
     }
 
     // MARK: The play
@@ -71,10 +70,10 @@ final class ProcessPlay: Sendable {
     /// Returns when the timeline is over and every request has its answer.
     func run() async throws {
         let loading = Task {
-            await load.run()
+            await load.run(count: source.plan.operations)
             state.withLock { $0.loadIsDone = true }
         }
-        let timing = Task { [duration = load.source.plan.duration] in
+        let timing = Task { [duration = source.plan.duration] in
             guard let duration else { return }
             try? await Task.sleep(for: .nanoseconds(duration.nanoseconds))
             if !Task.isCancelled { load.stop() }
@@ -207,7 +206,7 @@ final class ProcessPlay: Sendable {
         case .allKeysEqual: return await finalReading.ownersAgree()
         case .noHints: return await noHintsAreLeft()
         case .workloadDone: return loadIsDone
-        case .requests(let count): return recorder.tally.requests >= count
+        case .requests(let count): return await load.record.requests >= count
         case .answer(let name): return state.withLock { $0.requests.isAnswered(name) }
         }
     }
@@ -263,7 +262,7 @@ final class ProcessPlay: Sendable {
 
     /// Those of the workload, and those that only steps name.
     private var keys: [ObjectKey] {
-        var keys = load.source.keys
+        var keys = source.keys
         let named =
             scenario.timeline.compactMap { step -> ObjectKey? in
                 if case .request(let request) = step.action { request.key.objectKey } else { nil }

@@ -5,6 +5,7 @@ import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
 import CoterieHistory
+import CoterieLoad
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieNodeMachine
@@ -85,13 +86,12 @@ struct ProcessStage: Sendable {
         let clients = try BlackBoxClients(
             count: plan.clients, seeds: layout.members.map(\.peer), doors: layout.members.map(\.peer),
             clusterName: layout.clusterName)
-        let recorder = HistoryRecorder(
-            rules: layout.rules(isDurable: scenario.cluster.durability == .fsync), seed: seed)
+        let recorder = HistoryRecorder(rules: layout.rules(isDurable: scenario.cluster.durability == .fsync))
         let play = ProcessPlay(
             scenario: scenario, plan: plan, cluster: cluster, layout: layout, clients: clients, recorder: recorder,
             seed: seed)
         do {
-            try await CheckProgress(output: progress, recorder: recorder).during(scenario.title, seconds: nil) {
+            try await CheckProgress(output: progress, load: play.load).during(scenario.title, seconds: nil) {
                 try await play.run()
             }
             let result = try await judge(play, seed: seed, since: begin, isTraced: isTraced)
