@@ -1,5 +1,6 @@
 // How replies are read. BenchTests shows with real nodes that they understand the requests.
 
+import CoterieWire
 import NIOCore
 import Testing
 

@@ -53,7 +53,7 @@ struct BenchRun {
         let loads = zip(scans, clients).map {
             Load($0, through: $1, arrival: .closed(sessions: plan.loadedAtOnce / threads))
         }
-        _ = try await showing("loading \(grouped(keys)) keys", of: loads, goal: keys) {
+        _ = try await showing("loading \(grouped(keys)) keys", of: loads, goal: keys, countsKeys: true) {
             try await signals.interrupting { await Self.run(loads) { await $0.run() } }
         }
         if let failure = scans.compactMap(\.failure).first {
@@ -96,14 +96,16 @@ struct BenchRun {
 
     /// Shows one moving line while the body runs.
     private func showing<Value: Sendable>(
-        _ title: String, of loads: [Load], goal: Int?, _ body: () async throws -> Value
+        _ title: String, of loads: [Load], goal: Int?, countsKeys: Bool = false, _ body: () async throws -> Value
     ) async throws -> Value {
         guard showsProgress else { return try await body() }
         return try await LiveLines.draw(on: .error, every: .milliseconds(500), while: body) { elapsed, sinceLast in
             var (intervals, total): ([LoadRecord], Int) = ([], 0)
             for load in loads {
                 intervals.append(await load.takeInterval())
-                total += await load.record.succeeded
+                let record = await load.record
+                // A key may be both read and written.
+                total += countsKeys ? Int(max(record.reads.totalCount, record.writes.totalCount)) : record.succeeded
             }
             let (output, interval) = (Output.error, LoadRecord(sumOf: intervals))
             let rate = Double(interval.succeeded) / max(sinceLast.seconds, 0.001)
