@@ -67,7 +67,8 @@ package final class Load: LoadReceiver, @unchecked Sendable {
     private var window = (from: Instant(nanoseconds: .max), until: Instant(nanoseconds: .max))
     private var countLeft = Int.max
     private var phaseRecords = [LoadRecord()]
-    private var interval = LoadRecord()
+    /// Nil until someone asks for intervals, because a second histogram makes each request dearer.
+    private var interval: LoadRecord?
     private var endTimer: Scheduled<Void>?
     private var whenFinished: CheckedContinuation<LoadRecord, Never>?
 
@@ -113,7 +114,9 @@ package final class Load: LoadReceiver, @unchecked Sendable {
     package var record: LoadRecord { get async { await onLoop { LoadRecord(sumOf: self.phaseRecords) } } }
 
     /// The answers that have come since the last call.
-    package func takeInterval() async -> LoadRecord { await onLoop { exchange(&self.interval, with: LoadRecord()) } }
+    package func takeInterval() async -> LoadRecord {
+        await onLoop { exchange(&self.interval, with: LoadRecord()) ?? LoadRecord(sumOf: self.phaseRecords) }
+    }
 
     private func onLoop<Result: Sendable>(_ body: @escaping @Sendable () -> Result) async -> Result {
         await withCheckedContinuation { continuation in eventLoop.execute { continuation.resume(returning: body()) } }
@@ -277,6 +280,6 @@ package final class Load: LoadReceiver, @unchecked Sendable {
         }
         let (latency, isLate) = (now - session.due, now >= window.until)
         phaseRecords[session.phase].count(reply, isRead: session.isRead, latency: latency, isLate: isLate)
-        interval.count(reply, isRead: session.isRead, latency: latency, isLate: isLate)
+        interval?.count(reply, isRead: session.isRead, latency: latency, isLate: isLate)
     }
 }

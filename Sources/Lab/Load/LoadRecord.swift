@@ -6,7 +6,7 @@ import Histogram
 
 /// The measured requests of a run, a phase or an interval.
 package struct LoadRecord: Sendable {
-    /// Those that were sent, answered or not. An interval counts only answers.
+    /// Those that were sent, answered or not. Not counted for an interval.
     package internal(set) var requests = 0
     /// The latencies of those that succeeded, in nanoseconds.
     package private(set) var reads = LoadRecord.histogram

@@ -38,6 +38,14 @@ import Testing
         #expect((client.submitted, record.requests, record.succeeded) == (21, 21, 21))
     }
 
+    @Test func eachAnswerIsInOneInterval() async {
+        let load = Load(
+            SequenceWorkload(0 ..< 7) { _, _ in .get(keys[0]) }, through: client, arrival: .closed(sessions: 2))
+        await load.run()
+        let counts = await [load.takeInterval().succeeded, load.takeInterval().succeeded]
+        #expect(counts == [7, 0])
+    }
+
     /// The first request blocks the generator for 100 ms. All 50 are due in its first microsecond or so, and are answered at once.
     @Test func anOpenLoopCountsLatencyFromTheTimeThatARequestWasDue() async {
         client.answer = { [client] _ in

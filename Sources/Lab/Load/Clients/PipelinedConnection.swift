@@ -87,10 +87,15 @@ final class PipelinedConnection: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        unread.setOrWriteImmutableBuffer(unwrapInboundIn(data))
-        guard var input = unread.take() else { return }
+        var input = unwrapInboundIn(data)
+        if var begun = unread.take() {
+            begun.writeImmutableBuffer(input)
+            input = begun
+        }
         do {
-            while self.context != nil, let reply = try spoken.readReply(from: &input) { try take(reply) }
+            while input.readableBytes > 0, self.context != nil, let reply = try spoken.readReply(from: &input) {
+                try take(reply)
+            }
         } catch {
             return end("malformed", "the server does not speak the \(spoken) protocol")
         }
