@@ -30,7 +30,9 @@ import Testing
     }
 
     @Test func aTimerThatIsAlwaysDueLeavesTimeToRead() async throws {
-        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        // A loop of its own, since the tasks of other tests would keep a shared one from reading.
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let loop = group.next()
         let hasRead = loop.makePromise(of: Bool.self)
         // What it writes is its own answer.
         var ends: [Int32] = [0, 0]
@@ -42,5 +44,6 @@ import Testing
             .takingOwnershipOfDescriptors(input: ends[0], output: ends[1]).get()
         #expect(try await hasRead.futureResult.get())
         try await channel.close()
+        try await group.shutdownGracefully()
     }
 }
