@@ -58,7 +58,8 @@ let lua: [LinkerSetting] = ["lua5.1-cjson", "lua5.1-bitop", "lua5.1"].flatMap {
 
 /// A library target of ours. `uses` are our own modules, without the prefix.
 func module(
-    _ name: String, at folder: String, uses: [String] = [], _ external: [Target.Dependency] = [], exclude: [String] = []
+    _ name: String, at folder: String, uses: [String] = [], _ external: [Target.Dependency] = [],
+    exclude: [String] = [], embedding files: [String] = []
 ) -> Target {
     .target(
         name: "Coterie\(name)",
@@ -66,6 +67,7 @@ func module(
             + external,
         path: "Sources/\(folder)",
         exclude: exclude,
+        resources: files.isEmpty ? nil : files.map { .embedInCode($0) },
         swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : []))
 }
 
@@ -222,7 +224,12 @@ let package = Package(
             "Scripting", at: "Redis/Scripting", uses: ["Primitives", "RedisCommands", "C_CCoterieLua"],
             [nioCore, crypto]),
         module(
-            "API", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
+            "API", at: "Protocols/API",
+            uses: [
+                "Primitives", "Protobuf", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire",
+                "Latency",
+                "Transport", "Access",
+            ],
             [nioCore]),
         module(
             "HTTP", at: "Protocols/HTTP",
@@ -251,17 +258,17 @@ let package = Package(
             ],
             [nioCore, nioPosix, logging, deque]),
         module(
+            "Config", at: "Runtime/Config", uses: ["Primitives", "Types", "RedisTypes", "Ring"],
+            [.product(name: "Yams", package: "Yams")]),
+        module(
             "Server", at: "Runtime/Server",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "NodeMachine", "Latency",
                 "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "Scripting",
-                "C_CCoterieSystem",
+                "Config", "C_CCoterieSystem",
             ],
-            [
-                nioCore, nioPosix, logging, tracing, deque,
-                .product(name: "Yams", package: "Yams"),
-            ]),
+            [nioCore, nioPosix, logging, tracing, deque]),
         module(
             "Client", at: "Client/Client",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport"],
@@ -276,29 +283,27 @@ let package = Package(
         // The command line, by audience.
         module(
             "CommandSupport", at: "Tools/Support",
-            uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "HTTP", "Server"],
+            uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "API", "Config"],
             [nioCore, nioPosix, http1, argumentParser, .product(name: "NIOTLS", package: "swift-nio")]),
         module(
             "DataCommands", at: "Tools/Data",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
-                "API", "FileDisk", "Server", "Client", "CommandSupport",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport",
+                "API", "FileDisk", "Config", "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser]),
         module(
             "Backup", at: "Tools/Backup",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "FileDisk",
-                "Transport", "Access",
-                "HTTP", "Server",
-                "Client", "CommandSupport",
+                "Transport", "Access", "API", "Config", "Client", "CommandSupport",
             ], [nioCore, http1, crypto]),
         module(
             "OperatingCommands", at: "Tools/Operate",
             uses: [
                 "Backup",
                 "Primitives", "Types", "RedisTypes", "Ring", "Wire", "Latency", "FileDisk", "Transport", "Credentials",
-                "Access", "HTTP", "Server",
+                "Access", "API", "Config", "Server",
                 "Client",
                 "CommandSupport",
                 "DataCommands", "C_CCoterieSystem",
@@ -442,6 +447,9 @@ let package = Package(
             [nioCore, logging, embedded],
             resources: [.copy("Transcripts")]),
         tests(
+            "API", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Wire", "API"],
+            [nioCore]),
+        tests(
             "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Latency", "Transport",
@@ -460,11 +468,12 @@ let package = Package(
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
                 .product(name: "MetricsTestKit", package: "swift-metrics"),
             ]),
+        tests("Config", at: "Runtime/Config", uses: ["Primitives", "Ring", "Config", "TestSupport"]),
         tests(
             "Server", at: "Runtime/Server",
             uses: [
                 "Primitives", "Ring", "Wire", "Storage", "NodeMachine", "Transport", "HTTP", "Server",
-                "C_CCoterieSystem",
+                "TestSupport", "C_CCoterieSystem",
             ],
             [nioCore, nioPosix, logging, embedded]),
         tests(
@@ -492,7 +501,7 @@ let package = Package(
         tests(
             "Backup", at: "Tools/Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "API", "Config",
                 "CommandSupport",
                 "Backup",
             ],

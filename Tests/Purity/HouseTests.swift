@@ -28,6 +28,13 @@ import Testing
         #expect(Rules.forbidden(in: tree.manifest) == [])
     }
 
+    @Test func ofTheOperatingCommandsOnlyServeAndLocalImportTheNode() {
+        let node = Rules.nodeModules + ["CoterieServer", "CoterieHTTP"]
+        let files = tree.swiftFiles(of: "CoterieOperatingCommands")
+        let importing = files.filter { $0.imports.contains { node.contains($0.module) } }
+        #expect(Set(importing.map { $0.path.split(separator: "/")[3] }) == ["Local", "Serve"])
+    }
+
     @Test func theSourcesLieInNineFolders() throws {
         let folders = try FileManager.default.contentsOfDirectory(atPath: "\(tree.root.path)/Sources")
         #expect(
@@ -106,6 +113,11 @@ import Testing
     func anArrowBetweenSiblingsOrAcrossTheCoresEdgeIsFound(_ from: String, _ to: String) {
         let manifest = PackageManifest("module(\"\(from)\", uses: [\"Wire\", \"\(to)\"]),")
         #expect(Rules.forbidden(in: manifest) == ["Coterie\(from) -> Coterie\(to)"])
+    }
+
+    @Test func aToolThatReachesTheServerThroughAnotherModuleIsFound() {
+        let manifest = PackageManifest(#"module("Backup", uses: ["Config"]), module("Config", uses: ["Server"]),"#)
+        #expect(Rules.forbidden(in: manifest) == ["CoterieBackup -> CoterieServer"])
     }
 
     @Test func aUseOfTheEngineIsFound() {

@@ -32,12 +32,17 @@ struct PackageManifest: Sendable {
     /// The Swift modules that a target uses, without those that it also reaches through one of them.
     func nearestDependencies(of target: String) -> Set<String> {
         let direct = (arrows[target] ?? []).filter { $0.hasPrefix("Coterie") }
-        var indirect: Set<String> = []
-        var unvisited = Array(direct)
+        return direct.subtracting(direct.flatMap(allDependencies(of:)))
+    }
+
+    /// What a target uses, also through other modules.
+    func allDependencies(of target: String) -> Set<String> {
+        var found: Set<String> = []
+        var unvisited = [target]
         while let module = unvisited.popLast() {
-            for next in arrows[module] ?? [] where indirect.insert(next).inserted { unvisited.append(next) }
+            for next in arrows[module] ?? [] where found.insert(next).inserted { unvisited.append(next) }
         }
-        return direct.subtracting(indirect)
+        return found
     }
 
     private static func moduleName(_ name: String) -> String {

@@ -127,6 +127,11 @@ enum Rules {
         for (from, targets) in never {
             for to in targets where manifest.arrows[from]?.contains(to) == true { found.append("\(from) -> \(to)") }
         }
+        // Tools that only talk to a cluster link neither a node nor its listeners, also not through another module.
+        for from in ["CommandSupport", "DataCommands", "Backup"].map({ "Coterie\($0)" }) {
+            let linked = manifest.allDependencies(of: from)
+            found += (nodeModules + ["CoterieServer", "CoterieHTTP"]).filter(linked.contains).map { "\(from) -> \($0)" }
+        }
         // Neither the client, with all that it uses, nor one of the node's machines knows Redis' semantics.
         let client = ["Client", "ClientMachine", "Transport", "Wire", "Types"].map { "Coterie\($0)" }
         for from in client + nodeModules.filter({ $0 != "CoterieNodeMachine" })

@@ -2,7 +2,6 @@
 // one name it keeps one and says nothing; and what a value is can be asked of it only by errors, each of which takes time with its depth.
 
 import CoteriePrimitives
-import CoterieAPI
 import NIOCore
 
 #if canImport(FoundationEssentials)

@@ -4,7 +4,7 @@
 /// Decodes and encodes arbitrary bytes: buckets and keys need not be UTF-8.
 package enum PercentCoding {
     /// Decodes `%XX` and `+` (a space). nil, with the offset, where a `%` is not followed by two hexadecimal digits.
-    static func decode(_ raw: ArraySlice<UInt8>) -> Result<[UInt8], BadEscape> {
+    package static func decode(_ raw: ArraySlice<UInt8>) -> Result<[UInt8], BadEscape> {
         var out: [UInt8] = []
         out.reserveCapacity(raw.count)
         var index = raw.startIndex
@@ -40,11 +40,11 @@ package enum PercentCoding {
     }
 
     /// A `%` that is not followed by two hexadecimal digits.
-    struct BadEscape: Error, Hashable {
-        let offset: Int
+    package struct BadEscape: Error, Hashable {
+        package let offset: Int
     }
 
-    static func digit(_ byte: UInt8) -> UInt8? {
+    package static func digit(_ byte: UInt8) -> UInt8? {
         switch byte {
         case UInt8(ascii: "0") ... UInt8(ascii: "9"): byte - UInt8(ascii: "0")
         case UInt8(ascii: "a") ... UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
@@ -53,7 +53,7 @@ package enum PercentCoding {
         }
     }
 
-    static func hexadecimal(_ nibble: UInt8) -> UInt8 {
+    package static func hexadecimal(_ nibble: UInt8) -> UInt8 {
         nibble < 10 ? UInt8(ascii: "0") + nibble : UInt8(ascii: "A") + nibble - 10
     }
 

@@ -16,6 +16,9 @@ public struct User: Codable, Hashable, Sendable {
 
 /// The content of a node's `admin.json`: makes a cluster's first administrator, or restores one. A cluster uses each file once.
 public struct AdminSeed: Codable, Hashable, Sendable {
+    /// Its name in a credentials directory.
+    package static let fileName = "admin.json"
+
     public var user: String
     public var password: PasswordHash
 

@@ -1,3 +1,3 @@
-// The types of other modules that this module's interface names.
+// The documents that this module's interface names.
 
-@_exported import enum CoterieAPI.JSONValue
+@_exported import CoterieAPI

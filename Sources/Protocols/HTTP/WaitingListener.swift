@@ -11,9 +11,6 @@ import NIOHTTP1
 
 /// Answers `/live` with 200, and everything else with 503. Any thread.
 package final class WaitingListener: Sendable {
-    /// In `X-Coterie-Error`. The request has had no effect, and another node can be asked.
-    package static let errorCode = "not_a_member"
-
     private let listener = ClientListener(maxConnections: 64, refusal: ByteBuffer())
 
     package init() {}
@@ -64,7 +61,7 @@ private final class WaitingHandler: ChannelInboundHandler {
         head.headers = [
             "Content-Type": "text/plain", "Content-Length": "\(body.readableBytes)", "Connection": "close",
         ]
-        if !isLive { head.headers.add(name: "X-Coterie-Error", value: WaitingListener.errorCode) }
+        if !isLive { head.headers.add(name: "X-Coterie-Error", value: NodeStatus.notAMemberCode) }
         context.write(wrapOutboundOut(.head(head)), promise: nil)
         if request.method != .HEAD { context.write(wrapOutboundOut(.body(.byteBuffer(body))), promise: nil) }
         context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenComplete { _ in

@@ -1,5 +1,7 @@
 // The YAML file that nodes are started with: the creation of the cluster, the same on every node, and settings.
 // `coterie local up` writes one, every other command finds the nodes by it.
+//
+// Settings stay text here. Only a node knows which exist and what they take (`NodeSettings.load`).
 
 import CoteriePrimitives
 import CoterieRedisTypes
@@ -7,19 +9,6 @@ import CoterieRing
 import CoterieTypes
 import Foundation
 import Yams
-
-/// One setting with its value as text, and where it was given.
-public struct SettingAssignment: Sendable {
-    public let setting: Setting
-    public let text: String
-    public let origin: SettingOrigin
-
-    public init(_ setting: Setting, _ text: String, origin: SettingOrigin) {
-        self.setting = setting
-        self.text = text
-        self.origin = origin
-    }
-}
 
 /// A cluster's definition and settings, as read from or written to YAML.
 public struct ClusterFile: Sendable {
@@ -30,8 +19,19 @@ public struct ClusterFile: Sendable {
     public var left: [String]
     /// What else the file says, in its order.
     public var settings: [SettingAssignment]
-    /// Former settings that the file names.
-    var ignored: [String] = []
+    /// The keys under which `settings` were read, with sections and empty ones.
+    package private(set) var keys: [Key] = []
+
+    /// A key outside of `cluster`, `joined` and `left`.
+    package struct Key: Sendable {
+        package enum Shape: Sendable { case empty, scalar, sequence, mapping }
+
+        /// With its section: `limits.maxValueBytes`.
+        package let name: String
+        package let shape: Shape
+        package let origin: SettingOrigin
+        package let valueOrigin: SettingOrigin
+    }
 
     public init(
         cluster: ClusterDefinition, joined: [Member] = [], left: [String] = [], settings: [SettingAssignment] = []
@@ -67,80 +67,53 @@ public struct ClusterFile: Sendable {
     }
 
     private init(source: YAMLSource, types: TypeRegistry) throws(SettingsError) {
-        var cluster: ClusterDefinition?
-        var joined: [Member] = []
-        var left: [String] = []
-        var settings: [SettingAssignment] = []
-        var ignored: [String] = []
         let root = source.root ?? Node("")
+        let pairs = try source.mapping(root, "the file")
         let section = ClusterSection(source: source, types: types.includingRedis)
-        for (key, keyNode, value) in try source.mapping(root, "the file") {
-            if key == "cluster" {
-                cluster = try section.definition(in: value)
-            } else if key == "joined" {
-                joined = try section.joined(in: value)
-            } else if key == "left" {
-                left = try source.sequence(value, key).map { (item) throws(SettingsError) in
-                    try source.scalar(item, key)
-                }
-            } else {
-                try Self.collect(key, keyNode, value, source, into: &settings, ignoring: &ignored)
-            }
-        }
-        guard let cluster else {
+        guard let cluster = pairs.first(where: { $0.key == "cluster" }) else {
             throw source.wrong("is missing: it names the cluster and its nodes", at: root, setting: "cluster")
         }
-        self.cluster = cluster
-        self.joined = joined
-        self.left = left
-        self.settings = settings
-        self.ignored = ignored
-    }
-
-    /// Adds the setting called `name`, or all of the section called so.
-    private static func collect(
-        _ name: String, _ keyNode: Node, _ value: Node, _ source: YAMLSource, into settings: inout [SettingAssignment],
-        ignoring ignored: inout [String]
-    ) throws(SettingsError) {
-        if let setting = SettingsTable.named(name) {
-            if source.isEmpty(value) { return }
-            let text = try text(of: value, for: setting, source)
-            var trial = SettingsTable.defaults
-            do throws(RejectedText) {
-                try setting.set(text, in: &trial)
-            } catch {
-                throw source.wrong(error.reason, at: value, setting: name, value: text)
+        self.init(cluster: try section.definition(in: cluster.value))
+        for (key, keyNode, value) in pairs where key != "cluster" {
+            if key == "joined" {
+                joined = try section.joined(in: value)
+            } else if key == "left" {
+                left = try source.scalars(value, key)
+            } else {
+                try collect(key, keyNode, value, source)
             }
-            settings.append(SettingAssignment(setting, text, origin: source.origin(of: value)))
-            return
-        }
-        if SettingsTable.removed.contains(name) { return ignored.append(name) }
-        guard SettingsTable.sections.contains(name) else {
-            throw source.wrong(
-                "is no setting" + NearestName.suggestion(for: name, among: SettingsTable.knownKeys(beside: name)),
-                at: keyNode, value: name)
-        }
-        for (key, keyNode, value) in try source.mapping(value, name) {
-            try collect("\(name).\(key)", keyNode, value, source, into: &settings, ignoring: &ignored)
         }
     }
 
-    /// A list may be written as a sequence. `durability: {interval: 100ms}` is the one value that may be written as a mapping.
-    private static func text(
-        of value: Node, for setting: Setting, _ source: YAMLSource
-    ) throws(SettingsError) -> String {
-        if case .list = setting.kind, case .sequence(let items) = value {
-            return try items.map { (item) throws(SettingsError) in try source.scalar(item, setting.name) }
-                .joined(separator: ",")
+    /// Adds the setting called `name`, or all of the section called so. A sequence becomes a list with commas.
+    private mutating func collect(
+        _ name: String, _ keyNode: Node, _ value: Node, _ source: YAMLSource
+    ) throws(SettingsError) {
+        let origin = source.origin(of: value)
+        func add(_ shape: Key.Shape, text: String? = nil) {
+            keys.append(Key(name: name, shape: shape, origin: source.origin(of: keyNode), valueOrigin: origin))
+            if let text { settings.append(SettingAssignment(SettingName(name), text, origin: origin)) }
         }
-        guard case .durability = setting.kind, case .mapping = value else {
-            return try source.scalar(value, setting.name)
+        switch value {
+        case _ where source.isEmpty(value): add(.empty)
+        case .sequence: add(.sequence, text: try source.scalars(value, name).joined(separator: ","))
+        case .mapping where name == "durability": add(.scalar, text: try Self.durability(in: value, source))
+        case .mapping:
+            add(.mapping)
+            for (key, keyNode, value) in try source.mapping(value, name) {
+                try collect("\(name).\(key)", keyNode, value, source)
+            }
+        default: add(.scalar, text: try source.scalar(value, name))
         }
-        let pairs = try source.mapping(value, setting.name)
+    }
+
+    /// `durability: {interval: 100ms}` is the one value that may be written as a mapping.
+    private static func durability(in value: Node, _ source: YAMLSource) throws(SettingsError) -> String {
+        let pairs = try source.mapping(value, "durability")
         guard let pair = pairs.first, pairs.count == 1, pair.key == "interval" else {
             throw source.wrong(
-                "is no durability: allowed are fsync, os, and {interval: 100ms}", at: value, setting: setting.name)
+                "is no durability: allowed are fsync, os, and {interval: 100ms}", at: value, setting: "durability")
         }
-        return "interval:" + (try source.scalar(pair.value, "\(setting.name).interval"))
+        return "interval:" + (try source.scalar(pair.value, "durability.interval"))
     }
 }

@@ -76,6 +76,10 @@ package struct YAMLSource {
         return Array(sequence)
     }
 
+    func scalars(_ node: Node, _ name: String) throws(SettingsError) -> [String] {
+        try sequence(node, name).map { (item) throws(SettingsError) in try scalar(item, name) }
+    }
+
     /// The text of a single value as it is written.
     func scalar(_ node: Node, _ name: String) throws(SettingsError) -> String {
         guard case .scalar(let scalar) = node else {

@@ -1,9 +1,9 @@
 // Values that the options of many commands take.
 
 import ArgumentParser
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import CoterieWire
 
 /// A quorum on the command line.

@@ -1,6 +1,6 @@
 // How a command says that it failed: one message for a person, one code for a script.
 
-import CoterieServer
+import CoterieConfig
 
 /// Thrown by commands; the executable prints `coterie: <message>` to standard error and exits with the status.
 public struct CommandFailure: Error, CustomStringConvertible, Sendable {

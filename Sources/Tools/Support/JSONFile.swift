@@ -1,8 +1,8 @@
 // JSON files that users write or edit, with errors that say where the file is wrong.
 
-import CoterieHTTP
+import CoterieAPI
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 import Foundation
 import NIOCore
 

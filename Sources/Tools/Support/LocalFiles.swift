@@ -1,7 +1,7 @@
 // Directories and small files, with the system's own words for what went wrong.
 
+import CoterieConfig
 import CoterieFileDisk
-import CoterieServer
 import Foundation
 
 #if canImport(Glibc)

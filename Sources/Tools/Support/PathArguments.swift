@@ -4,7 +4,7 @@
 // and only the parsed command has the values. Both list options and arguments in the order of their declaration.
 
 import ArgumentParser
-import CoterieServer
+import CoterieConfig
 import Foundation
 
 extension ParsableCommand {

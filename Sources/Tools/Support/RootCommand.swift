@@ -1,7 +1,7 @@
 // How an executable runs its root command, reports failures and exits.
 
 import ArgumentParser
-import CoterieServer
+import CoterieConfig
 import Foundation
 
 #if canImport(Glibc)

@@ -1,12 +1,11 @@
 // A request's JSON is read as `JSONDecoder` reads it, but for what that would lose or take long for.
 
 import CoteriePrimitives
-import CoterieAPI
 import Foundation
 import NIOCore
 import Testing
 
-@testable import CoterieHTTP
+@testable import CoterieAPI
 
 @Suite struct JSONReaderTests {
     @Test(arguments: [

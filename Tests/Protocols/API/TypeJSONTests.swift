@@ -1,13 +1,11 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieAPI
 import CoterieTypes
-import HTTPTypes
 import NIOCore
 import Testing
 
-@testable import CoterieHTTP
+@testable import CoterieAPI
 
 private func update(_ type: String, _ json: String) throws -> TypeUpdate {
     try TypeJSON.update(ByteBuffer(string: json), of: type)
@@ -226,7 +224,7 @@ private func bytes(_ texts: String...) -> [ByteBuffer] { texts.map { ByteBuffer(
 
 @Suite struct ValueJSONTests {
     private func text(_ value: some Canonical, _ type: String) throws -> String {
-        String(buffer: Answer(.ok, json: try TypeJSON.value(value.canonicalBytes(), of: type)).body)
+        try TypeJSON.value(value.canonicalBytes(), of: type).line + "\n"
     }
 
     @Test func valuesAreShownAsRiakShowsThem() throws {

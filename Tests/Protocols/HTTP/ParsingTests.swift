@@ -83,7 +83,7 @@ import Testing
         #expect(HTTPDate.parse("Sunday, 06-Nov-94 08:49:37 GMT") == expected)
         #expect(HTTPDate.parse("Sun Nov  6 08:49:37 1994") == expected)
         #expect(HTTPDate.format(expected) == "Sun, 06 Nov 1994 08:49:37 GMT")
-        #expect(HTTPDate.iso8601(WallTime(milliseconds: 784_111_777_042)) == "1994-11-06T08:49:37.042Z")
+        #expect(WallTime(milliseconds: 784_111_777_042).iso8601 == "1994-11-06T08:49:37.042Z")
     }
 
     @Test(arguments: [
@@ -97,7 +97,7 @@ import Testing
     @Test func everyMillisecondIsShownExactly() {
         for millisecond in Int64(0) ..< 1000 {
             let time = WallTime(milliseconds: 1_767_311_999_000 + millisecond)
-            #expect(HTTPDate.iso8601(time) == "2026-01-01T23:59:59.\(String(1000 + millisecond).dropFirst())Z")
+            #expect(time.iso8601 == "2026-01-01T23:59:59.\(String(1000 + millisecond).dropFirst())Z")
             #expect(HTTPDate.format(time) == "Thu, 01 Jan 2026 23:59:59 GMT")
         }
     }

@@ -1,11 +1,16 @@
 // What is written is read back.
 
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
+import CoterieTestSupport
 import Testing
 
 @Suite struct ClusterFileTests {
+    private func file(_ more: String = "") throws -> ClusterFile {
+        try ClusterFile(parsing: yaml(more), path: "node.yaml")
+    }
+
     private func readBack(_ file: ClusterFile) throws -> ClusterFile {
         try ClusterFile(parsing: file.text, path: "written.yaml")
     }
@@ -55,16 +60,6 @@ import Testing
         let file = try ClusterFile(parsing: text, path: "x")
         #expect(file.nodes.map(\.name) == file.cluster.members.map(\.name).filter { $0 != "n1" } + ["n6"])
         #expect(try readBack(file).joined == file.joined && readBack(file).left == ["n1"])
-
-        var flags = try NodeSettings.assignments(inFlags: ["--node", "n6", "--data", "d6"])
-        let joining = try #require(try NodeSettings.load(file: file, environment: [:], flags: flags).settings.joining)
-        #expect(joining.member.weight == 2 && joining.seeds == file.nodes.dropLast().map(\.peer))
-        // Who was there from the beginning asks those that are there now, if there are others than then.
-        flags = try NodeSettings.assignments(inFlags: ["--node", "n2", "--data", "d2"])
-        let settings = try NodeSettings.load(file: file, environment: [:], flags: flags).settings
-        #expect(settings.joining?.seeds == file.nodes.filter { $0.name != "n2" }.map(\.peer))
-        let first = ClusterFile(cluster: file.cluster)
-        #expect(try NodeSettings.load(file: first, environment: [:], flags: flags).settings.joining == nil)
     }
 
     @Test func settingsAreKeptInTheirSections() throws {
@@ -79,37 +74,27 @@ import Testing
             ])
     }
 
-    @Test(arguments: ["[a.example, b.example]", "a.example, b.example", "\n    - a.example\n    - b.example"])
-    func aListIsASequenceOrHasCommas(_ list: String) throws {
-        let setting = try #require(SettingsTable.named("http.allowedHosts"))
-        #expect(setting.text(in: try load("http:\n  allowedHosts: \(list)\n").settings) == "a.example,b.example")
-    }
-
     @Test(arguments: [
         "plain", "with space", "a: b", "quote\"d", "back\\slash", "-dash", "null", "ünïcode", "#x", "true", "é",
         "~", "tab\there", "carriage\rreturn", "bell\u{7}", "line\u{2028}separator", " padded ",
     ])
     func anyDataDirectoryIsQuotedAsNeeded(_ path: String) throws {
-        let setting = try #require(SettingsTable.named("data"))
+        let setting = SettingName("data")
         var file = try file()
         file.settings = [SettingAssignment(setting, path, origin: .flag("--data"))]
         #expect(try readBack(file).settings.map(\.text) == [path])
     }
 
     @Test func aSettingThatIsGivenTwiceIsWrittenWithItsLaterValue() throws {
-        let setting = try #require(SettingsTable.named("limits.maxSiblings"))
+        let setting = SettingName("limits.maxSiblings")
         var file = try file()
         file.settings = ["7", "8"].map { SettingAssignment(setting, $0, origin: .flag(setting.flag)) }
         #expect(try readBack(file).settings.map(\.text) == ["8"])
     }
 
-    @Test func aSettingThatAnEarlierReleaseWroteIsIgnoredWithAWarning() throws {
-        let file = try ClusterFile(
-            parsing: yaml() + "\nstorage:\n  smallSegmentLimit: 4\n  spareSegments: 1\n", path: "x")
-        #expect(file.settings.last?.setting.name == "storage.spareSegments")
-        let flags = try NodeSettings.assignments(inFlags: ["--node", "n1", "--data", "d"])
-        let loaded = try NodeSettings.load(file: file, environment: [:], flags: flags)
-        #expect(loaded.warnings == ["storage.smallSegmentLimit is no longer a setting and is ignored"])
+    @Test func aSettingThatOnlyAnotherReleaseKnowsIsKept() throws {
+        let again = try readBack(try file("later: {hosts: [a, b], unset: }\n"))
+        #expect(again.settings.map { "\($0.setting.name)=\($0.text)" } == ["later.hosts=a,b"])
     }
 
     @Test func addressesOfIPv6StandInBrackets() throws {

@@ -2,6 +2,7 @@
 
 import CoterieHTTP
 import CoterieServer
+import CoterieTestSupport
 import CoterieTransport
 import CoterieWire
 import Testing
@@ -10,9 +11,12 @@ import Testing
     @Test(arguments: [
         (
             "limits:\n  maxValueBytez: 1\n",
-            "node.yaml:10:3: \"limits.maxValueBytez\" is no setting; did you mean \"limits.maxValueBytes\"?"
+            "node.yaml:10:3: \"limits.maxValueBytez\" is no setting, so remove or correct it; did you mean \"limits.maxValueBytes\"?"
         ),
-        ("limit: {maxValueBytes: 1}\n", "node.yaml:9:1: \"limit\" is no setting; did you mean \"limits\"?"),
+        (
+            "limit: {maxValueBytes: 1}\n",
+            "node.yaml:9:1: \"limit\" is no setting, so remove or correct it; did you mean \"limits\"?"
+        ),
         (
             "limits: {maxValueBytes: 16XB}\n",
             "node.yaml:9:25: limits.maxValueBytes: \"16XB\" is not a size: give bytes, or a whole number with KiB, MiB "
@@ -23,6 +27,8 @@ import Testing
             "node.yaml:9:23: limits.maxSiblings: \"0\" is out of range: allowed is 1 … 1000000"
         ),
         ("limits: {maxSiblings: [1]}\n", "node.yaml:9:23: limits.maxSiblings: must be a single value"),
+        ("node: {name: n1}\n", "node.yaml:9:7: node: must be a single value"),
+        ("nothing:\n", "node.yaml:9:1: \"nothing\" is no setting, so remove or correct it"),
         ("limits: 5\n", "node.yaml:9:9: limits: must be a mapping of names to values"),
         (
             "replication: {retryInterval: 5}\n",
@@ -43,7 +49,8 @@ import Testing
         ),
     ])
     func aWrongLineIsNamed(_ lines: String, _ expected: String) {
-        #expect(message { _ = try file(lines) } == expected)
+        #expect(message { _ = try load(lines) } == expected)
+        #expect(message { try NodeSettings.check(try file(lines)) } == expected)
     }
 
     @Test(arguments: [
@@ -65,6 +72,12 @@ import Testing
     func aWrongClusterIsNamed(_ good: String, _ bad: String, _ expected: String) {
         let text = yaml().replacing(good, with: bad, maxReplacements: 1)
         #expect(message { _ = try ClusterFile(parsing: text, path: "node.yaml") } == expected)
+    }
+
+    @Test func aFormerSettingIsRefusedWithTheUpgradeStep() {
+        #expect(
+            message { _ = try load("storage: {smallSegmentLimit: 4}\n") }
+                .hasPrefix("node.yaml:9:11: \"storage.smallSegmentLimit\" is no setting, so remove or correct it"))
     }
 
     @Test func whatTheLayoutRefusesIsPlacedAtTheCluster() {

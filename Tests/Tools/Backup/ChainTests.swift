@@ -1,8 +1,8 @@
 // Incremental backups, and damage to a backup's files.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 import Foundation
 import Testing
 

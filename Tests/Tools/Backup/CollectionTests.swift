@@ -1,8 +1,8 @@
 // A collection in pages is saved as its holder reads it.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieCommandSupport
-import CoterieHTTP
 import CoteriePrimitives
 import CoterieRedisTypes
 import CoterieTypes

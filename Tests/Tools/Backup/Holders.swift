@@ -1,7 +1,7 @@
 // A cluster's records in memory, as a backup asks for them.
 
+import CoterieAPI
 import CoterieCausality
-import CoterieHTTP
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes

@@ -1,10 +1,10 @@
 // A backup holds what any answering owner or hint has, or fails.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 import Foundation
 import Synchronization
 import Testing

@@ -84,6 +84,6 @@ import Testing
     }
 
     @Test func aTimeIsWrittenForPeopleAndScripts() {
-        #expect(WallClockText.of(WallTime(milliseconds: 1_700_000_000_123)) == "2023-11-14T22:13:20.123Z")
+        #expect(WallTime(milliseconds: 1_700_000_000_123).iso8601 == "2023-11-14T22:13:20.123Z")
     }
 }

@@ -13,7 +13,7 @@ public struct BackgroundRateDescription: Codable, Hashable, Sendable {
     }
 
     /// Names what is out of range; nil where nothing is.
-    var objection: String? {
+    package var objection: String? {
         for (name, value) in [("operationsPerSecond", operationsPerSecond), ("bytesPerSecond", bytesPerSecond)] {
             if let value, value < 1 { return "\(name) is \(value); allowed are 1 and more" }
         }

@@ -30,7 +30,7 @@ package struct Catalog: Codable, Sendable {
         }
     }
 
-    init(_ layout: Layout, _ updates: [PropertiesUpdate]) {
+    package init(_ layout: Layout, _ updates: [PropertiesUpdate]) {
         self.layout = Data(layout.encoded().readableBytesView)
         overrides = updates.map {
             Override(bucket: $0.bucket, $0.patch.values, time: $0.stamp.time, author: $0.stamp.author.rawValue)

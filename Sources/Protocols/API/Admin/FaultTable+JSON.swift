@@ -11,9 +11,7 @@
 
 import CoterieLatency
 import CoteriePrimitives
-import CoterieAPI
 import CoterieTransport
-import HTTPTypes
 import NIOCore
 
 #if canImport(FoundationEssentials)
@@ -60,7 +58,7 @@ extension FaultTable {
         let value = JSONValue.object([
             "seed": .integer(Int(clamping: seed)), "rules": .array(rules.map(\.json)),
         ])
-        return String(buffer: Answer(.ok, json: value).body)
+        return value.line + "\n"
     }
 }
 

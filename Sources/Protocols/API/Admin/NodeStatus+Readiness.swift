@@ -4,6 +4,9 @@
 import CoterieRing
 
 extension NodeStatus {
+    /// The `X-Coterie-Error` of a node that has no layout yet. The request has had no effect, and another node can be asked.
+    package static let notAMemberCode = "not_a_member"
+
     /// Sets `partitionsWithoutQuorum` by the peers and by the node's own service and disk.
     /// - Parameter layout: with its owners.
     /// - Parameter others: what other members say of themselves, which a node does not know.
@@ -16,7 +19,7 @@ extension NodeStatus {
     }
 
     /// Why the node cannot serve default quorums; nil if it can. Anybody may read it, so it names no member.
-    var unreadiness: String? {
+    package var unreadiness: String? {
         if service == "starting" || service == "introducing" { return "the node is \(service)" }
         guard let count = partitionsWithoutQuorum, count > 0 else { return nil }
         let away = peers.count { !$0.connected || $0.state == .dead }

@@ -57,7 +57,7 @@ public struct RecordPage: Hashable, Sendable {
         self.next = next
     }
 
-    func encoded() -> ByteBuffer {
+    package func encoded() -> ByteBuffer {
         var out = ByteBuffer()
         out.writeMultipleIntegers(epoch.rawValue, rounds.lowerBound, rounds.upperBound)
         out.writeLengthPrefixed(next ?? ByteBuffer())

@@ -3,11 +3,9 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire
-import HTTPTypes
 import NIOCore
 
 /// One replica of one key.
@@ -138,13 +136,13 @@ extension ReplicaReport {
                 let deadline = KeyTTL(of: object.keeping([sibling])).deadline
                 return Live(
                     event: EventName(sibling.dot, layout),
-                    says: deadline.map { "expires at \(HTTPDate.iso8601($0))" } ?? "never expires",
+                    says: deadline.map { "expires at \($0.iso8601)" } ?? "never expires",
                     bytes: sibling.payload.readableBytes, written: nil, isShown: true)
             }
             let summary = PayloadSummary(of: sibling, type: type)
             return Live(
                 event: EventName(sibling.dot, layout), says: summary.text ?? says(sibling, type),
-                bytes: sibling.payload.readableBytes, written: summary.written.map { HTTPDate.iso8601($0.wall) },
+                bytes: sibling.payload.readableBytes, written: summary.written.map { $0.wall.iso8601 },
                 isShown: shown.map { $0 == sibling.dot } ?? true)
         }
         guard !object.siblings.isEmpty else { return }
@@ -193,14 +191,5 @@ extension ReplicaReport {
     private static func short(_ value: JSONValue) -> String {
         let text = value.line
         return text.count > 48 ? text.prefix(47) + "…" : text
-    }
-}
-
-extension JSONValue {
-    /// The JSON text, in one line, keys sorted.
-    public var line: String {
-        var text = String(buffer: Answer(.ok, json: self).body)
-        text.removeLast()
-        return text
     }
 }

@@ -1,7 +1,6 @@
 // `/admin/staged`, `/admin/plan`: what is to become of the cluster's members, as JSON.
 
 import CoteriePrimitives
-import CoterieAPI
 import CoterieRing
 
 /// What is staged for one node. Of what is absent nothing is changed.
@@ -46,7 +45,7 @@ public struct StagedDescription: Codable, Hashable, Sendable {
     }
 
     /// The change; throws what is wrong with it, and what is allowed.
-    func change() throws(Problem) -> StagedChange {
+    package func change() throws(RiakConventions.Refusal) -> StagedChange {
         var joining: StagedChange.Joining?
         if let join {
             do throws(EndpointError) {
@@ -78,6 +77,10 @@ public struct PlanDescription: Codable, Hashable, Sendable {
     public var version: UInt64
     public var staged: [StagedDescription]
     public var report: PlanReport
+
+    package init(id: String, version: UInt64, staged: [StagedDescription], report: PlanReport) {
+        (self.id, self.version, self.staged, self.report) = (id, version, staged, report)
+    }
 }
 
 /// The answer of a change that was decided.
@@ -86,6 +89,8 @@ public struct DecidedDescription: Codable, Hashable, Sendable {
     public var version: UInt64
     /// Members that the change needs and that do not answer, each with what to do; absent where there are none.
     public var warnings: [String]?
+
+    package init(version: UInt64, warnings: [String]? = nil) { (self.version, self.warnings) = (version, warnings) }
 }
 
 /// Members that are gone for ever; none where all are there, and no voter has its vote.

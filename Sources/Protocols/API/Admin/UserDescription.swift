@@ -10,7 +10,7 @@ public struct UserDescription: Codable, Hashable, Sendable {
     /// Only in the answer that has made it.
     public var token: String?
 
-    init(_ name: String, _ user: User?) {
+    package init(_ name: String, _ user: User?) {
         self.name = name
         grants = user?.grants ?? []
         hasToken = user?.token != nil

@@ -10,11 +10,9 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieRedisCommands
 import CoterieRedisTypes
-import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire
-import HTTPTypes
 import NIOCore
 
 /// A key in its state after a change.
@@ -23,7 +21,7 @@ package struct ChangeJSON: Encodable {
     /// True, or absent.
     package private(set) var deleted: Bool?
     private var context: String?
-    private var siblings: [ObjectJSON.Value]?
+    private var siblings: [SiblingJSON]?
     /// Of a replicated type.
     package private(set) var value: JSONValue?
     private var redisType: JSONValue?
@@ -42,7 +40,7 @@ package struct ChangeJSON: Encodable {
         context = CausalContext(object.context, of: key).text
         do {
             if kind.holdsContents {
-                siblings = try StoredValues(object, of: key, kind: kind).values.map(ObjectJSON.Value.init)
+                siblings = try StoredValues(object, of: key, kind: kind).values.map(SiblingJSON.init)
             } else if kind != .redis {
                 value = try TypeJSON.value(types[kind.rawValue].value(of: object), of: kind.rawValue)
             } else if case let state = try RedisState(object, .outline), state.tree != nil {
@@ -67,15 +65,13 @@ package struct ChangeJSON: Encodable {
     package mutating func show(problem: String) { error = problem }
 
     /// Without its line feed.
-    package var line: String {
-        String(decoding: Answer(.ok, json: self).body.readableBytesView.dropLast(), as: UTF8.self)
-    }
+    package var line: String { JSONWriter.line(of: self) }
 }
 
 /// Follows the changes that it covers.
-struct CursorJSON: Encodable {
+package struct CursorJSON: Encodable {
     private let cursor: String
     private let caughtUp: Bool
 
-    init(_ cursor: FeedCursor, isCaughtUp: Bool) { (self.cursor, caughtUp) = (cursor.description, isCaughtUp) }
+    package init(_ cursor: FeedCursor, isCaughtUp: Bool) { (self.cursor, caughtUp) = (cursor.description, isCaughtUp) }
 }

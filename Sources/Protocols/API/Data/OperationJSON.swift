@@ -2,7 +2,6 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieAPI
 import CoterieTypes
 import NIOCore
 
@@ -214,6 +213,11 @@ extension TypeJSON {
             return fields
         default: throw TypeJSONError(place, "is a list of fields, such as [\"n_counter\"], not \(value.shown)")
         }
+    }
+
+    /// The field that the query parameter `field` names.
+    package static func field(inQuery text: String) throws(TypeJSONError) -> Field {
+        try field(text, JSONPlace.body.member("field"))
     }
 
     /// A name, an underscore, a type.

@@ -2,7 +2,6 @@
 
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieAPI
 import CoterieTypes
 import NIOCore
 

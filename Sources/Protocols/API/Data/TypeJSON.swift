@@ -14,7 +14,6 @@
 // A type that a program has added itself is the bytes that it defines: {"base64": "…"}.
 
 import CoteriePrimitives
-import CoterieAPI
 import CoterieTypes
 import NIOCore
 

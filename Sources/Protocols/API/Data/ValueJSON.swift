@@ -2,7 +2,6 @@
 
 import CoterieCausality
 import CoterieRedisTypes
-import CoterieAPI
 import CoterieTypes
 import NIOCore
 

@@ -21,7 +21,6 @@ enum HTTPDate {
     private static let months = [
         "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
     ]
-    private static let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
     /// `Sun, 06 Nov 1994 08:49:37 GMT`, rounded down to the second.
     static func format(_ time: WallTime) -> String {
@@ -29,8 +28,6 @@ enum HTTPDate {
         write(Double(time.milliseconds) / 1_000, to: &out)
         return String(buffer: out)
     }
-
-    static var now: WallTime { WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1_000)) }
 
     /// The system's time, in the form of `format`.
     static func writeNow(to out: inout ByteBuffer) { write(Date().timeIntervalSince1970, to: &out) }
@@ -47,12 +44,6 @@ enum HTTPDate {
         out.write(":", fields.tm_min, digits: 2)
         out.write(":", fields.tm_sec, digits: 2)
         out.writeStaticString(" GMT")
-    }
-
-    /// `1994-11-06T08:49:37.042Z`, as JSON shows it.
-    static func iso8601(_ time: WallTime) -> String {
-        // Foundation truncates, and the nearest `Double` to a whole millisecond may lie below it.
-        style.format(Date(timeIntervalSince1970: (Double(time.milliseconds) + 0.25) / 1000))
     }
 
     /// Reads the three forms that HTTP has had: `Sun, 06 Nov 1994 08:49:37 GMT`, `Sunday, 06-Nov-94 08:49:37 GMT` and

@@ -49,7 +49,7 @@ struct PartQuery {
     private static func fields(_ names: [String]) throws(Problem) -> [Field] {
         var fields: [Field] = []
         for name in names {
-            do { fields.append(try TypeJSON.field(name, JSONPlace.body.member("field"))) } catch {
+            do { fields.append(try TypeJSON.field(inQuery: name)) } catch {
                 throw .bad(error.description)
             }
         }

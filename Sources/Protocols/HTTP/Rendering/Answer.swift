@@ -38,13 +38,9 @@ struct Answer: Sendable {
         self.init(status, body: ByteBuffer(string: text), contentType: contentType)
     }
 
-    /// JSON with its keys sorted, so that equal answers have equal bytes; one line, ended by a line feed.
+    /// One line of JSON, ended by a line feed.
     init(_ status: HTTPResponse.Status, json: some Encodable, contentType: String = "application/json") {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        encoder.nonConformingFloatEncodingStrategy = .convertToString(
-            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
-        guard let bytes = try? encoder.encode(json) else {
+        guard let bytes = try? JSONWriter.data(of: json) else {
             self.init(.internalServerError, text: "this node could not write its answer as JSON\n")
             return
         }

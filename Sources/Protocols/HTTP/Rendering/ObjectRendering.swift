@@ -87,7 +87,7 @@ struct ObjectRendering: Sendable {
             .contentType,
             content.charset.isEmpty ? type : "\(type); charset=\(MediaType.quotedIfNeeded(content.charset))")
         if !content.contentEncoding.isEmpty { headers.add(.contentEncoding, content.contentEncoding) }
-        if let expires = content.expires { headers.add(.expiry, HTTPDate.iso8601(expires)) }
+        if let expires = content.expires { headers.add(.expiry, expires.iso8601) }
         for line in LinkHeader.lines(content.links, in: path) { headers.add(.link, line) }
         for pair in content.metadata {
             Self.append(StoredHeaders.metadataPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)

@@ -61,18 +61,5 @@ struct ReceiptText {
         }
     }
 
-    func name(_ number: MemberNumber) -> String { layout.member(number)?.name ?? number.description }
-}
-
-extension Responder.Answer {
-    /// As the receipt shows it.
-    var text: String {
-        switch self {
-        case .value: "value"
-        case .notFound: "notfound"
-        case .stored: "stored"
-        case .durable: "durable"
-        case .failed: "failed"
-        }
-    }
+    func name(_ number: MemberNumber) -> String { MemberNames(layout).name(number) }
 }

@@ -1,9 +1,9 @@
 // Changes of the cluster: `/admin/staged`, `/admin/plan`, `/admin/commit`, `/admin/abort`, `/admin/types`, `/admin/recover`,
 // `/admin/lost`, `/admin/background`.
 
+import CoterieAPI
 import CoterieGateway
 import CoteriePrimitives
-import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -23,7 +23,11 @@ extension Routes {
     func staged(_ call: Call, _ query: Query) async throws -> Answer {
         switch call.method {
         case .post:
-            let change = try await body(of: call, as: StagedDescription.self).change()
+            let described = try await body(of: call, as: StagedDescription.self)
+            let change: StagedChange
+            do throws(RiakConventions.Refusal) { change = try described.change() } catch {
+                throw Problem.bad(error.text)
+            }
             // What cannot be planned is refused here, where its author is.
             let staged = await gateway.stagedChanges()
             let merged = staged.first { $0.node == change.node }?.merging(change) ?? change

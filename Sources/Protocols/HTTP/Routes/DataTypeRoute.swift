@@ -95,7 +95,7 @@ extension Routes {
         return .answer(
             try receipted(receipt) { () throws(Problem) in
                 var shown = try show(Self.object(in: reply))
-                if let expires = reply.receipt.expires { shown.headers.add(.expiry, HTTPDate.iso8601(expires)) }
+                if let expires = reply.receipt.expires { shown.headers.add(.expiry, expires.iso8601) }
                 return shown
             })
     }

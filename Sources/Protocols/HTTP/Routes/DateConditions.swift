@@ -19,7 +19,7 @@ extension StoredValues {
     /// The date or, while that lies in the future, the time of the write: its second matches no value any more.
     var lastModified: WallTime? {
         guard let date, let written = values.lazy.compactMap(\.modified).max() else { return nil }
-        return date <= written || date <= HTTPDate.now ? date : written
+        return date <= written || date <= .present ? date : written
     }
 }
 

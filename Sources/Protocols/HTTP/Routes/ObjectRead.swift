@@ -80,7 +80,8 @@ extension Routes {
         _ values: StoredValues, _ key: ObjectKey, _ receipt: Receipt, _ kind: RequestKind, _ names: ReceiptText,
         status: HTTPResponse.Status = .ok
     ) -> Answer {
-        let envelope = ObjectJSON(values, key: key, receipt: receipt, kind: kind, names: names)
+        let receipt = ReceiptJSON(receipt, isWrite: kind == .write, names: MemberNames(names.layout))
+        let envelope = ObjectJSON(values, key: key, receipt: receipt)
         var answer = Answer(status, json: envelope, contentType: ObjectJSON.mediaType)
         answer.describe(values, tag: values.tag.map { $0 + ObjectJSON.tagSuffix })
         return answer

@@ -11,9 +11,6 @@ import Synchronization
 
 /// Any thread.
 package final class NodeCredentials: Sendable {
-    /// Makes the first administrator.
-    package static let seedFile = "admin.json"
-
     let tls: NodeTLS
     private let directory: String
     private let logger: Logger
@@ -114,11 +111,14 @@ package final class NodeCredentials: Sendable {
     }
 
     private static func seed(in directory: String) throws(TLSFailure) -> AdminSeed? {
-        let path = "\(directory)/\(seedFile)"
+        let path = "\(directory)/\(AdminSeed.fileName)"
         guard FileManager.default.fileExists(atPath: path) else { return nil }
         guard let seed = try? JSONDecoder().decode(AdminSeed.self, from: Data(try text(path).utf8)),
             Accounts.problem(ofName: seed.user) == nil
-        else { throw TLSFailure("\(seedFile) is unreadable or damaged: coterie credentials admin makes a new one") }
+        else {
+            throw TLSFailure(
+                "\(AdminSeed.fileName) is unreadable or damaged: coterie credentials admin makes a new one")
+        }
         return seed
     }
 

@@ -14,7 +14,7 @@ extension NodeSettings {
         public var settings: NodeSettings
         /// By setting name; a name that is not here has its default.
         public var origins: [String: SettingOrigin] = [:]
-        /// About environment variables and keys of the file that look like settings and are none.
+        /// About environment variables that look like settings and are none.
         public var warnings: [String] = []
 
         public func origin(of setting: Setting) -> SettingOrigin { origins[setting.name] ?? .byDefault }
@@ -26,8 +26,8 @@ extension NodeSettings {
     ) throws(SettingsError) -> Loaded {
         var loaded = Loaded(settings: NodeSettings(node: "", dataDirectory: "", cluster: file.cluster))
         let (fromEnvironment, warnings) = assignments(in: environment)
-        loaded.warnings = warnings + file.ignored.map { "\($0) is no longer a setting and is ignored" }
-        for assignment in file.settings { try loaded.apply(assignment) }
+        loaded.warnings = warnings
+        try loaded.apply(file)
         // A variable that a flag overrides is not read at all: it may be meant for another program.
         for assignment in fromEnvironment where !flags.contains(where: { $0.setting.name == assignment.setting.name }) {
             try loaded.apply(variable: assignment)
@@ -107,9 +107,15 @@ extension NodeSettings {
 }
 
 extension NodeSettings.Loaded {
+    mutating func apply(_ file: ClusterFile) throws(SettingsError) {
+        for key in file.keys { try SettingsTable.check(key) }
+        for assignment in file.settings { try apply(assignment) }
+    }
+
     mutating func apply(_ assignment: SettingAssignment) throws(SettingsError) {
+        let setting = try SettingsTable.row(assignment.setting.name, at: assignment.origin)
         do throws(RejectedText) {
-            try assignment.setting.set(assignment.text, in: &settings)
+            try setting.set(assignment.text, in: &settings)
         } catch {
             throw SettingsError(
                 error.reason, origin: assignment.origin, setting: assignment.setting.name, value: assignment.text)
@@ -203,6 +209,12 @@ extension NodeSettings {
         storage.limits.maxKeyBytes = min(max(keyBytes, StorageLimits().maxKeyBytes), Self.longestStoredKey)
         storage.limits.maxValueBytes = Limits.maxMergedObjectBytes
         storage.limits.maxBatchBytes = Limits.maxMessageBytes
+    }
+
+    /// Checks the names and values of a file's settings, for nodes that are started later.
+    package static func check(_ file: ClusterFile) throws(SettingsError) {
+        var trial = Loaded(settings: SettingsTable.defaults)
+        try trial.apply(file)
     }
 
     /// Checks values and relations of settings for nodes that are started later.

@@ -26,10 +26,10 @@ public struct Setting: Sendable {
     }
 
     /// `COTERIE_LIMITS_MAX_VALUE_BYTES`.
-    public var environmentName: String { "COTERIE_" + words.joined(separator: "_").uppercased() }
+    public var environmentName: String { SettingName(name).environmentName }
 
     /// `--limits-max-value-bytes`.
-    public var flag: String { "--" + words.joined(separator: "-") }
+    public var flag: String { SettingName(name).flag }
 
     /// `fsync`, `64MiB`; empty where there is none.
     public var defaultText: String { read(SettingsTable.defaults) }
@@ -41,20 +41,11 @@ public struct Setting: Sendable {
     public func set(_ text: String, in settings: inout NodeSettings) throws(RejectedText) {
         try write(&settings, text)
     }
+}
 
-    /// The name's words in lower case: `limits`, `max`, `value`, `bytes`.
-    private var words: [String] {
-        var words: [String] = [""]
-        for character in name {
-            if character == "." {
-                words.append("")
-            } else if character.isUppercase {
-                words.append(character.lowercased())
-            } else {
-                words[words.count - 1].append(character)
-            }
-        }
-        return words
+extension SettingAssignment {
+    public init(_ setting: Setting, _ text: String, origin: SettingOrigin) {
+        self.init(SettingName(setting.name), text, origin: origin)
     }
 }
 

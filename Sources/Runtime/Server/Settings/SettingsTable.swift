@@ -14,13 +14,6 @@ public enum SettingsTable {
         node + security + limits + replication + background + membership + storage + transport + http + riak + resp
         + scripts
 
-    /// Former settings. `coterie local up` may have written them into a cluster's file, which must still load.
-    static let removed: Set = [
-        "transport.lingerTimeout", "transport.maxHelloBytes", "transport.readBytes", "http.lingerTimeout",
-        "storage.smallSegmentLimit", "storage.checkpointStepBytes", "storage.refusalsPerProbe",
-        "replication.offerInlineBytes", "replication.scansAtOnce",
-    ]
-
     /// The row called `name`; nil where there is none.
     public static func named(_ name: String) -> Setting? { byName[name] }
 
@@ -37,8 +30,28 @@ public enum SettingsTable {
     static let defaults = NodeSettings(
         node: "", dataDirectory: "", cluster: ClusterDefinition(name: "", members: []))
 
+    /// The row called `name`. The error names `origin`.
+    package static func row(_ name: String, at origin: SettingOrigin) throws(SettingsError) -> Setting {
+        if let setting = named(name) { return setting }
+        let suggestion = NearestName.suggestion(for: name, among: knownKeys(beside: name))
+        throw SettingsError("is no setting, so remove or correct it" + suggestion, origin: origin, value: name)
+    }
+
+    /// Throws unless the key is a section or a setting, and has a value of the right shape.
+    static func check(_ key: ClusterFile.Key) throws(SettingsError) {
+        func expect(_ shapes: [ClusterFile.Key.Shape], _ reason: String) throws(SettingsError) {
+            guard key.shape != .empty, !shapes.contains(key.shape) else { return }
+            throw SettingsError(reason, origin: key.valueOrigin, setting: key.name)
+        }
+        if sections.contains(key.name) { return try expect([.mapping], "must be a mapping of names to values") }
+        if case .list = try row(key.name, at: key.origin).kind {
+            return try expect([.scalar, .sequence], "must be a list")
+        }
+        try expect([.scalar], "must be a single value")
+    }
+
     /// The keys that may stand where `name` stands: of the same section, or of the file.
-    static func knownKeys(beside name: String) -> [String] {
+    private static func knownKeys(beside name: String) -> [String] {
         let section = name.split(separator: ".").dropLast().joined(separator: ".")
         if section.isEmpty {
             return all.map(\.name).filter { !$0.contains(".") } + sections + ["cluster", "joined", "left"]

@@ -1,16 +1,16 @@
 // Writes a backup: each group's merged objects, or only those that differ from a base.
 
 import CoterieAccess
+import CoterieAPI
 import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieFileDisk
-import CoterieHTTP
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
-import CoterieServer
 import CoterieTypes
 import Foundation
 import NIOCore

@@ -10,12 +10,12 @@
 // Also: **no value is saved beside the one that replaced it.** A copy that is read rounds later may have retired the entry that covers the
 // value (docs/internals/retirement.md). So siblings count only if all their copies were read within two neighbouring rounds.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import NIOCore
 import Synchronization
 

@@ -1,13 +1,13 @@
 // The nodes of a cluster as a backup asks them for records.
 
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import CoterieWire
 import Foundation

@@ -1,9 +1,9 @@
 // A backup with the earlier ones on which it builds. Together they are the state that the newest one saw.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 import Foundation
 
 package struct BackupChain: Sendable {

@@ -3,9 +3,9 @@
 // What must hold: `SHA256SUMS` is written last, when all else is durable. So a directory without it is no backup.
 
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieFileDisk
 import CoteriePrimitives
-import CoterieServer
 import Crypto
 import Foundation
 

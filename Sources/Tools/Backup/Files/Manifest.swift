@@ -1,10 +1,10 @@
 // `manifest.json`: what a backup is of, and all that it holds beside its records.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import Crypto
 import Foundation
 import NIOCore

@@ -5,11 +5,11 @@
 //
 // The records (`StoredRecord`) are a zlib stream, unless both lengths are equal.
 
+import CoterieAPI
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieFileDisk
-import CoterieHTTP
 import CoteriePrimitives
-import CoterieServer
 import CoterieWire
 import Crypto
 import Foundation

@@ -1,12 +1,12 @@
 // Which part of a backup is restored, and what a look at all its records finds there.
 
 import CoterieAccess
+import CoterieAPI
 import CoterieCausality
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import CoterieTypes
 import NIOCore
 

@@ -1,10 +1,10 @@
 // What a restore does to the target's bucket types and properties.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import Foundation
 import NIOCore
 

@@ -3,6 +3,7 @@
 // What must hold: **a write that is tried again counts once.** Additions carry an id. Other operations change nothing the second time.
 // A put whose outcome is unknown is not repeated: the key is read, and written anew over what is found.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport

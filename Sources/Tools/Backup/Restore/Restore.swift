@@ -3,13 +3,13 @@
 // What must hold: **nothing is written before every piece is found whole, and the target is found fit.**
 
 import CoterieAccess
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRing
-import CoterieServer
 import CoterieTypes
 import CoterieWire
 import Foundation

@@ -3,9 +3,9 @@
 import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 
 struct BucketCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

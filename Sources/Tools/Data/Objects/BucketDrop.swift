@@ -5,10 +5,10 @@
 
 import CoterieClient
 import CoterieCommandSupport
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTypes
 import CoterieRing
-import CoterieServer
 import CoterieTypes
 import CoterieWire
 import NIOCore

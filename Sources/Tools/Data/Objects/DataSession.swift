@@ -1,12 +1,13 @@
 // A client for the time of one command, and what its errors mean to a shell.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTypes
 import CoterieRing
-import CoterieServer
 import CoterieWire
 
 /// Connects to the cluster that the command line names.
@@ -117,13 +118,4 @@ extension CoterieError {
         default: return .failed
         }
     }
-}
-
-/// Members' names for people; numbers where the layout is not known.
-struct MemberNames: Sendable {
-    let layout: Layout?
-
-    init(_ layout: Layout?) { self.layout = layout }
-
-    func name(_ number: MemberNumber) -> String { layout?.member(number)?.name ?? number.description }
 }

@@ -1,5 +1,6 @@
 // Answers for people: siblings as siblings, with the command that resolves them.
 
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
 import CoteriePrimitives
@@ -40,7 +41,7 @@ enum DataText {
         ])
         for (index, value) in values.enumerated() {
             columns.add([
-                "\(index + 1)", vtags[index], value.written.map { WallClockText.of($0.wall) } ?? "-",
+                "\(index + 1)", vtags[index], value.written?.wall.iso8601 ?? "-",
                 value.contentType.printable, "\(value.value.readableBytes)", preview(value.value),
             ])
         }

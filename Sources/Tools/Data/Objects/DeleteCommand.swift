@@ -1,9 +1,10 @@
 // `coterie delete`.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieServer
+import CoterieConfig
 import CoterieWire
 
 struct DeleteCommand: AsyncParsableCommand {

@@ -1,14 +1,14 @@
 // `coterie get`.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
-import CoterieServer
 import CoterieTypes
 import CoterieWire
 import NIOCore
@@ -115,7 +115,7 @@ struct GetCommand: AsyncParsableCommand {
         if flags.json {
             let report = TypedReport(
                 name, datatype: type, found: value != nil, value: value, context: context.text,
-                receipt: ReceiptReport(receipt, isWrite: false, names: names))
+                receipt: ReceiptJSON(receipt, isWrite: false, names: names))
             Output.standard.line(try JSONText.of(report))
         } else if printContext {
             Output.standard.line(context.text)
@@ -147,8 +147,8 @@ struct GetCommand: AsyncParsableCommand {
         KeyReport(
             type: flags.type, bucket: bucket, key: key, found: !fetched.isEmpty, deleted: fetched.isDeleted,
             context: fetched.context.text,
-            siblings: zip(fetched.values, fetched.vtags).map { SiblingReport($0, vtag: $1) },
-            receipt: ReceiptReport(fetched.receipt, isWrite: false, names: names))
+            siblings: zip(fetched.values, fetched.vtags).map { SiblingJSON($0, vtag: $1) },
+            receipt: ReceiptJSON(fetched.receipt, isWrite: false, names: names))
     }
 
     private func only(_ vtag: String, of fetched: Fetched) throws -> Fetched {

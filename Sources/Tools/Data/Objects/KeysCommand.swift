@@ -1,11 +1,11 @@
 // `coterie keys`.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import CoterieWire
 import NIOCore
 

@@ -2,7 +2,7 @@
 
 import ArgumentParser
 import CoterieCommandSupport
-import CoterieServer
+import CoterieConfig
 import CoterieTypes
 
 /// The flag of a write that may be tried again.

@@ -1,10 +1,10 @@
 // `coterie put`.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieAPI
-import CoterieServer
+import CoterieConfig
 import CoterieTypes
 import CoterieWire
 import Foundation

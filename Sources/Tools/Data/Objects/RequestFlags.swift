@@ -2,9 +2,9 @@
 
 import ArgumentParser
 import CoterieCommandSupport
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import CoterieWire
 
 /// The quorums and the patience of one request.

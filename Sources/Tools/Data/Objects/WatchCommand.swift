@@ -1,14 +1,14 @@
 // `coterie watch`.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
-import CoterieServer
 import Foundation
 import NIOCore
 

@@ -1,8 +1,9 @@
 // What `put` and `delete` say.
 
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieServer
+import CoterieConfig
 import CoterieWire
 
 /// Tells of an acknowledged write.
@@ -35,8 +36,8 @@ struct WriteOutput {
         KeyReport(
             type: name.type, bucket: name.bucket, key: name.key, stored: true, context: stored.context.text,
             siblings: stored.values.map { values in
-                zip(values, stored.vtags ?? []).map { SiblingReport($0, vtag: $1) }
+                zip(values, stored.vtags ?? []).map { SiblingJSON($0, vtag: $1) }
             },
-            receipt: ReceiptReport(stored.receipt, isWrite: true, names: names))
+            receipt: ReceiptJSON(stored.receipt, isWrite: true, names: names))
     }
 }

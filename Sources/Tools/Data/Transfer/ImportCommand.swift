@@ -2,9 +2,9 @@
 
 import ArgumentParser
 import CoterieCommandSupport
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 
 struct ImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 // One key on its way into a bucket, and where it came from.
 
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
 import CoteriePrimitives
 import CoterieRedisTypes
 import NIOCore

@@ -1,8 +1,8 @@
 // What an import or export has done so far, and how it says so: progress and bad rows on standard error, then a summary.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 import Synchronization
 
 /// The summary, as `--json` prints it.

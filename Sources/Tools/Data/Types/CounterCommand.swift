@@ -2,7 +2,7 @@
 
 import ArgumentParser
 import CoterieClient
-import CoterieServer
+import CoterieConfig
 import CoterieTypes
 
 struct CounterCommand: AsyncParsableCommand {

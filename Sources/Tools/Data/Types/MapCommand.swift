@@ -1,10 +1,10 @@
 // `coterie map`.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 import CoterieTypes
 import NIOCore
 

@@ -1,8 +1,8 @@
 // An update of a map as a person types it: `visits_counter=1 groups_set=staff`.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 
 /// Words of the form FIELD=VALUE as the JSON of an update.
 enum MapWords {

@@ -1,11 +1,11 @@
 // What the commands for keys of one replicated type have in common: which key, which flags, what is said afterwards.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 import CoterieTypes
 import CoterieWire
 import NIOCore
@@ -84,7 +84,7 @@ struct TypedRequest<T: ReplicatedType> {
                 let names = MemberNames(session.client.layout)
                 let report = TypedReport(
                     name, datatype: T.name, found: found.isThere, value: try json(found.value),
-                    context: found.context.text, receipt: ReceiptReport(found.receipt, isWrite: false, names: names))
+                    context: found.context.text, receipt: ReceiptJSON(found.receipt, isWrite: false, names: names))
                 Output.standard.line(try JSONText.of(report))
             } else if isVerbatim {
                 for line in lines ?? [] { Output.standard.write(value: Array((line + "\n").utf8)) }
@@ -108,7 +108,7 @@ struct TypedRequest<T: ReplicatedType> {
             let report = TypedReport(
                 name, datatype: T.name, found: found.isThere, value: .integer(found.value),
                 context: found.context.text,
-                receipt: ReceiptReport(found.receipt, isWrite: false, names: MemberNames(session.client.layout)))
+                receipt: ReceiptJSON(found.receipt, isWrite: false, names: MemberNames(session.client.layout)))
             Output.standard.line(flags.json ? try JSONText.of(report) : "\(found.value)")
             receipt(found.receipt, found.context.text, isWrite: false, session)
         }
@@ -155,7 +155,7 @@ struct TypedRequest<T: ReplicatedType> {
                 let report = TypedReport(
                     name, datatype: T.name, updated: true, value: try updated.value.map { try json($0) },
                     minContext: updated.floor.text, operationId: updated.id?.description,
-                    receipt: ReceiptReport(updated.receipt, isWrite: true, names: names))
+                    receipt: ReceiptJSON(updated.receipt, isWrite: true, names: names))
                 Output.standard.line(try JSONText.of(report))
             } else {
                 Output.standard.line("\(name.text): \(done)")
@@ -214,11 +214,11 @@ struct TypedReport: Encodable {
     /// Of an update: what a read must have seen to show it (`coterie get --context`).
     let minContext: String?
     let operationId: String?
-    let receipt: ReceiptReport
+    let receipt: ReceiptJSON
 
     init(
         _ name: KeyName, datatype: String, found: Bool? = nil, updated: Bool? = nil, value: JSONValue?,
-        context: String? = nil, minContext: String? = nil, operationId: String? = nil, receipt: ReceiptReport
+        context: String? = nil, minContext: String? = nil, operationId: String? = nil, receipt: ReceiptJSON
     ) {
         type = name.type
         bucket = name.bucket

@@ -4,8 +4,8 @@ import ArgumentParser
 import CoterieBackup
 import CoterieClient
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieDataCommands
-import CoterieServer
 import Foundation
 
 struct BackupCommand: ParsableCommand {

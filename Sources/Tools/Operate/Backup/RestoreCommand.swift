@@ -4,7 +4,7 @@ import ArgumentParser
 import CoterieBackup
 import CoterieClient
 import CoterieCommandSupport
-import CoterieServer
+import CoterieConfig
 
 extension ExistingKeys: ExpressibleByArgument {}
 

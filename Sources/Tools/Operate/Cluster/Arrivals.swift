@@ -1,7 +1,7 @@
 // What a change of the members has moved, against what it had to: a scan that began anew after a crash would show here.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 
 /// Counts what nodes take over, through their restarts.
 package struct Arrivals: Sendable {

@@ -1,7 +1,7 @@
 // What `coterie cluster status` knows: the layout, one node's view, and what each member says of itself.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 import CoterieRing
 import CoterieTransport
 import NIOCore

@@ -2,9 +2,9 @@
 // itself.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 
 struct ClusterStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 // `coterie cluster status` for people: members, repairs, and only where there is any what is missing and what waits.
 // Every table fits 80 columns with usual names.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 
 /// Renders a report as lines.
 struct ClusterStatusText {

@@ -1,10 +1,10 @@
 // `coterie cluster plan`, `commit`, `abort`: what the staged changes would do, doing it, and giving it up.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 import NIOCore
 import NIOHTTP1
 

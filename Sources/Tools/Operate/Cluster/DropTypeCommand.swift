@@ -1,10 +1,10 @@
 // `coterie type drop`: has the members decide the drop, and follows it until the name is free.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import NIOCore
 import NIOHTTP1
 

@@ -1,7 +1,7 @@
 // How far the handover of slots is, from one look after another: what is left, how fast it goes, how long it may take.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 import CoteriePrimitives
 
 /// What a look at the cluster shows of the slots that move.

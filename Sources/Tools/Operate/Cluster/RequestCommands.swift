@@ -1,9 +1,9 @@
 // `coterie cluster slow` and `coterie cluster hot`: the slow requests and the busy keys of all members together.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 
 struct RequestListOptions: ParsableArguments {
     @Option(help: ArgumentHelp("At most so many lines.", valueName: "count")) var limit = 20

@@ -1,10 +1,10 @@
 // `coterie ring`: where a key lives.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieDataCommands
-import CoterieHTTP
-import CoterieServer
 
 struct RingCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -2,10 +2,10 @@
 // `commit`.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import NIOCore
 import NIOHTTP1
 

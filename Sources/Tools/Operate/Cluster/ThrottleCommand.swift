@@ -1,10 +1,10 @@
 // `coterie cluster throttle`: how fast handovers, refills and repairs may go, while they go on.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 import Foundation
 import NIOCore
 import NIOHTTP1

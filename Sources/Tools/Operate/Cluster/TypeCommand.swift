@@ -1,11 +1,11 @@
 // `coterie type`: the bucket types of a cluster.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTypes
-import CoterieServer
 import CoterieTypes
 
 struct TypeCommand: AsyncParsableCommand {

@@ -1,8 +1,8 @@
 // The properties of one bucket type on a running cluster, under the names of the HTTP API.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 import NIOHTTP1
 
 /// Reads and sets a bucket type's properties.

@@ -1,10 +1,10 @@
 // `coterie cluster watch`: how far a change of the members is, until it is done.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 
 struct ClusterWatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

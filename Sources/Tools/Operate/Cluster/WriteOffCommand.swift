@@ -1,9 +1,9 @@
 // `coterie cluster write-off`: records that are lost, and that no other owner can bring back.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 import NIOCore
 import NIOHTTP1
 

@@ -1,12 +1,12 @@
 // `coterie explain`: the replicas of one key, event by event.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieClient
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieDataCommands
-import CoterieHTTP
 import CoterieRing
-import CoterieServer
 import Foundation
 import NIOCore
 

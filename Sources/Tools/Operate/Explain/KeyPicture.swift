@@ -1,7 +1,7 @@
 // What the replicas of one key hold, put side by side: every event that any of them names, who has it, who has replaced
 // it, and by what. Made of the answers of `/admin/explain`; nothing is asked here.
 
-import CoterieHTTP
+import CoterieAPI
 
 /// One owner's answer, or why there is none.
 enum ReplicaAnswer: Hashable, Sendable {

@@ -1,8 +1,8 @@
 // The picture of a key as a graph for Graphviz: `coterie explain … --dot | dot -Tsvg > key.svg`.
 
+import CoterieAPI
 import CoterieCommandSupport
 import CoterieDataCommands
-import CoterieHTTP
 
 /// The text of a `digraph`.
 enum PictureDOT {

@@ -1,8 +1,8 @@
 // The picture of a key for a terminal: who holds what, the events with the lines between them, what the nodes remember.
 
+import CoterieAPI
 import CoterieCommandSupport
 import CoterieDataCommands
-import CoterieHTTP
 import CoterieRedisTypes
 import CoterieTypes
 

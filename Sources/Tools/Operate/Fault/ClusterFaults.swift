@@ -1,10 +1,10 @@
 // The faults of a whole local cluster, put together from the tables of its nodes: each node does to its own links what
 // its table says.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import Foundation
 import NIOCore

@@ -1,12 +1,12 @@
 // `coterie local fault`: the network of a local cluster, broken and slowed on purpose.
 
 import ArgumentParser
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 
 struct LocalFaultCommand: ParsableCommand {

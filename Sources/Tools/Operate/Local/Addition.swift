@@ -4,11 +4,11 @@
 // A class, and small functions that throw nothing: the compiler (Swift 6.3.1, optimising) crashes while it splits the
 // coroutine that they would make as one.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import NIOCore
 import NIOHTTP1
 

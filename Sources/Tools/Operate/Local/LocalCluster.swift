@@ -98,6 +98,7 @@ package struct LocalCluster: Sendable {
 
     /// Starts a node's process; it is not yet ready. Fails where it runs already, or one of its ports is taken.
     package func start(_ member: Member) throws -> ProcessIdentity {
+        do throws(SettingsError) { try NodeSettings.check(file) } catch { throw CommandFailure(error) }
         try directory.makeDirectories(file)
         let lock = try directory.lockStart(of: member.name)
         defer { withExtendedLifetime(lock) {} }

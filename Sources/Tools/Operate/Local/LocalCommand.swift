@@ -2,8 +2,8 @@
 
 import ArgumentParser
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import Foundation
 
 /// The processes of this machine. `coterie cluster` is about the membership of any cluster.

@@ -1,10 +1,10 @@
 // A local cluster grows and shrinks while it serves: a new process that the cluster takes in, or one that hands everything over.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import NIOCore
 import NIOHTTP1
 

@@ -135,7 +135,7 @@ package struct LocalPlan: Sendable {
             wanted == nil || wanted == has ? nil : "  \(flag) \(wanted ?? ""): it has \(has ?? "none")"
         }
         for assignment in settings {
-            let setting = assignment.setting
+            let setting = try SettingsTable.row(assignment.setting.name, at: assignment.origin)
             let has = try Self.value(of: setting, in: file.settings)
             let wants = try Self.value(of: setting, in: [assignment])
             if wants != has { differences.append("  \(setting.flag) \(assignment.text): it has \(has)") }

@@ -1,11 +1,11 @@
 // Starts nodes and waits until they are ready, showing how far each one is. All or nothing: where one fails, those that
 // were started are stopped again.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import NIOCore
 
 /// Brings nodes up.

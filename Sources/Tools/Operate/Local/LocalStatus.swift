@@ -1,11 +1,11 @@
 // The state of a local cluster, put together from what the kernel says of the processes, what each node says of itself,
 // and what the nodes say of each other.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import NIOCore
 
 /// The answer of `coterie local status --json`.

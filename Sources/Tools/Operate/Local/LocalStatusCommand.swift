@@ -2,7 +2,7 @@
 
 import ArgumentParser
 import CoterieCommandSupport
-import CoterieServer
+import CoterieConfig
 import Foundation
 
 struct LocalStatusCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 // `coterie local status` for people: one line a node. The live view adds what happened between two looks.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 import CoteriePrimitives
 
 /// Renders a status as lines.

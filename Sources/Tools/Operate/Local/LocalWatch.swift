@@ -1,11 +1,11 @@
 // The foreground of `coterie local up`: how the nodes live, until a signal ends it. Redrawn in place on a terminal; a line
 // for each change elsewhere.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 
 /// Watches a running cluster and stops it in the end.
 struct LocalWatch: Sendable {

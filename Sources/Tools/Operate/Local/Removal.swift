@@ -1,11 +1,11 @@
 // Nodes of a local cluster that leave, in one change of the layout, until their data is deleted. A class that throws nothing,
 // for the reason that `Addition` tells.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import NIOCore
 import NIOHTTP1
 

@@ -3,10 +3,10 @@
 import ArgumentParser
 import CoterieAccess
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieCredentials
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import NIOCore
 
@@ -193,7 +193,7 @@ struct CredentialsCommand: ParsableCommand {
             Output.standard.line(
                 """
                 \(password) has the password of \(administrator.user).
-                It holds once you have copied \(place.path)/\(NodeCredentials.seedFile) into any node's credentials directory.
+                It holds once you have copied \(place.path)/\(AdminSeed.fileName) into any node's credentials directory.
                 """)
         }
     }

@@ -7,8 +7,8 @@
 
 import CoterieAccess
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieCredentials
-import CoterieServer
 import CoterieTransport
 import Foundation
 
@@ -81,7 +81,7 @@ struct CredentialsDirectory {
         try LocalFiles.makeDirectory(path)
         try LocalFiles.write(password + "\n", to: file)
         for folder in [path] + nodes.map(folder(of:)) {
-            try LocalFiles.write(json, to: "\(folder)/\(NodeCredentials.seedFile)")
+            try LocalFiles.write(json, to: "\(folder)/\(AdminSeed.fileName)")
         }
         return file
     }

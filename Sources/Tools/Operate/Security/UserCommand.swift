@@ -2,10 +2,10 @@
 
 import ArgumentParser
 import CoterieAccess
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 import NIOCore
 import NIOHTTP1
 

@@ -2,9 +2,9 @@
 // the same ones.
 
 import ArgumentParser
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 
 struct JoiningOptions: ParsableArguments {
     @Option(

@@ -1,7 +1,7 @@
 // Changes through `/admin`: sent to one node, the first that can be reached.
 
-import CoterieHTTP
-import CoterieServer
+import CoterieAPI
+import CoterieConfig
 import Foundation
 import NIOCore
 import NIOHTTP1

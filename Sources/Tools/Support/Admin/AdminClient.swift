@@ -1,8 +1,8 @@
 // Asks nodes what they know: `/admin/status`, `/admin/layout`, `/admin/ring`, over HTTP.
 
-import CoterieHTTP
+import CoterieAPI
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import Foundation
 import NIOCore

@@ -1,9 +1,9 @@
 // One HTTP/1.1 request on a connection of its own: enough for `/admin` and for probing. Not for the data path.
 
-import CoterieHTTP
+import CoterieAPI
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import CoterieWire
 import Foundation
@@ -86,7 +86,7 @@ package struct HTTPCall: Sendable {
     /// Follows a node that serves `/admin` on another port of the same host.
     package func perform() async throws(HTTPCallError) -> HTTPAnswer {
         let answer = try await performOnce()
-        if answer.header("X-Coterie-Error") == WaitingListener.errorCode {
+        if answer.header("X-Coterie-Error") == NodeStatus.notAMemberCode {
             throw .unreachable(endpoint, "the node there is no member yet")
         }
         guard answer.status == 421, let port = answer.header("X-Coterie-Admin-Port").flatMap({ UInt16($0) }) else {

@@ -2,8 +2,8 @@
 // the data directory.
 
 import ArgumentParser
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import Foundation
 
 /// Which cluster a command talks to. `@OptionGroup var cluster: ClusterOptions`.

@@ -1,9 +1,9 @@
 // The nodes that a command knows before it has talked to one.
 
-import CoterieHTTP
+import CoterieAPI
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import Foundation
 

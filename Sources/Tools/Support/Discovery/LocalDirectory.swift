@@ -1,8 +1,8 @@
 // Where a local cluster keeps what: `DIR/cluster.yaml`, and for each node `DIR/<name>/` with its data, log and pid file.
 
+import CoterieConfig
 import CoterieFileDisk
 import CoterieRing
-import CoterieServer
 import Foundation
 
 #if canImport(Glibc)

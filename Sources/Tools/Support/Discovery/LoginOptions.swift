@@ -1,7 +1,7 @@
 // How a command logs in to a cluster that has credentials. A password is never an argument, because other users can see those.
 
 import ArgumentParser
-import CoterieServer
+import CoterieConfig
 import CoterieTransport
 import CoterieWire
 

@@ -1,7 +1,7 @@
 // Asks before something that cannot be undone.
 
 import ArgumentParser
-import CoterieServer
+import CoterieConfig
 import Foundation
 
 /// `--yes`, or a question on the terminal.

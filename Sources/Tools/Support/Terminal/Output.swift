@@ -1,7 +1,7 @@
 // Where commands write: standard output for results, standard error for what is said about them. Colours only on a
 // terminal, and not where NO_COLOR is set (no-color.org) or TERM is dumb.
 
-import CoterieServer
+import CoterieConfig
 import Foundation
 import Synchronization
 

@@ -1,5 +1,6 @@
 // Keys of the type redis, of any size.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport

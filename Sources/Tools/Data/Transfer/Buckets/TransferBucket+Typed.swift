@@ -3,9 +3,9 @@
 // What must hold: **a row that is retried counts once.** The difference is computed once, and only single requests are repeated. An addition
 // to a counter keeps its operation id. Any other request changes nothing the second time, because it acts only on what was read.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieClient
-import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes

@@ -1,14 +1,14 @@
 // A bucket of any kind as import and export see it: read all that a key holds, or make it hold just what a row says.
 
+import CoterieAPI
 import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport
-import CoterieHTTP
+import CoterieConfig
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
-import CoterieServer
 import CoterieWire
 import NIOCore
 

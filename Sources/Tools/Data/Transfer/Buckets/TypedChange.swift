@@ -1,6 +1,6 @@
 // The updates that take a replicated type from one value to another. Values and updates are in the JSON of `TypeJSON`.
 
-import CoterieHTTP
+import CoterieAPI
 import CoterieRing
 import NIOCore
 

@@ -1,7 +1,7 @@
 // What the header of a CSV file says, and what the rows below it then mean.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 import Foundation
 import NIOCore
 

@@ -2,8 +2,8 @@
 // first: after a stray quote or in a wrong encoding, the earlier rows may be wrong too.
 
 import CoterieCommandSupport
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 
 struct CSVFile: RowSource {
     private var table: CSVTable

@@ -1,8 +1,8 @@
 // A record as a row of CSV, and back. The usual fields have columns. Whatever no cell can hold faithfully stands in the column
 // `extra` as a JSON object: bytes, control characters, metadata and siblings.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 

@@ -1,7 +1,7 @@
 // A value with its metadata as fields. They have the names that `coterie get --json` uses.
 
+import CoterieAPI
 import CoterieClient
-import CoterieHTTP
 import NIOCore
 
 enum ContentRecord {

@@ -1,7 +1,7 @@
 // Rows with any fields, each stored as one JSON document under one of those fields.
 
+import CoterieAPI
 import CoterieClient
-import CoterieHTTP
 import CoterieRedisTypes
 import CoterieRing
 import NIOCore

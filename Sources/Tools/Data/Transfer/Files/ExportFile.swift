@@ -2,8 +2,8 @@
 // whole one, nor replaces one. Only its owner may read it, as with a node's data.
 
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieFileDisk
-import CoterieServer
 import Foundation
 
 struct ExportFile {

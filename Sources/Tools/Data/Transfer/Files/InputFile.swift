@@ -1,7 +1,7 @@
 // The file of an import, read piece by piece as UTF-8. The system's iconv converts other encodings.
 
 import CoterieCommandSupport
-import CoterieServer
+import CoterieConfig
 import Foundation
 
 struct InputFile {

@@ -1,7 +1,7 @@
 // One record as one line of JSON.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
 import CoteriePrimitives
 import NIOCore
 

@@ -1,8 +1,8 @@
 // Reads JSON Lines piece by piece, so that memory holds the longest line and not the file.
 
 import CoterieCommandSupport
+import CoterieConfig
 import CoteriePrimitives
-import CoterieServer
 import NIOCore
 
 struct JSONLinesFile: RowSource {

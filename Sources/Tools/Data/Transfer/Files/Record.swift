@@ -1,6 +1,6 @@
 // A key as the fields of one row, and the values that those fields have.
 
-import CoterieHTTP
+import CoterieAPI
 import Foundation
 import NIOCore
 

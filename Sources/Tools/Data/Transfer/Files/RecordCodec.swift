@@ -1,7 +1,7 @@
 // Between what a key holds and the fields of its row. docs/operating/import-export.md describes the fields.
 
+import CoterieAPI
 import CoterieClient
-import CoterieHTTP
 import CoterieRing
 import NIOCore
 

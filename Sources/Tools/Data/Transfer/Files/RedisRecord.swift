@@ -1,6 +1,6 @@
 // A key of the type redis as fields.
 
-import CoterieHTTP
+import CoterieAPI
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes

@@ -1,8 +1,8 @@
 // A connection to a Redis server that sends commands in batches, one batch at a time.
 
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import NIOCore
 import NIOPosix

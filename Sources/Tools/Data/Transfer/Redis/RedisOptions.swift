@@ -2,8 +2,8 @@
 
 import ArgumentParser
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import CoterieTransport
 import Foundation
 

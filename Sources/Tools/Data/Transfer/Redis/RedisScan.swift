@@ -1,5 +1,6 @@
 // Walks over the keys of a Redis database. Collections are read page by page, so the server keeps serving others.
 
+import CoterieAPI
 import CoterieCommandSupport
 import CoteriePrimitives
 import CoterieRedisTransfer

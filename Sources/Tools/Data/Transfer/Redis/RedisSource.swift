@@ -4,8 +4,8 @@
 // hosted servers and ACLs hide parts of `INFO`. So each fact is asked for in several ways, and the import fails where one stays in doubt.
 
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieRing
-import CoterieServer
 import NIOCore
 
 struct RedisSource {
