@@ -232,10 +232,18 @@ let package = Package(
             ],
             [nioCore]),
         module(
+            "Web", at: "Protocols/Web",
+            embedding: [
+                "feed.js", "Cart/cart.html", "Cart/cart.css", "Cart/cart.js", "Cart/carts.js",
+                "Dashboard/dashboard.html", "Dashboard/dashboard.css", "Dashboard/elements.js", "Dashboard/requests.js",
+                "Dashboard/cluster.js", "Dashboard/ring.js", "Dashboard/overview.js", "Dashboard/nodes.js",
+                "Dashboard/key.js", "Dashboard/changes.js", "Dashboard/faults.js", "Dashboard/main.js",
+            ]),
+        module(
             "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Access", "Gateway",
-                "API", "Protobuf", "RedisTypes", "RedisCommands",
+                "API", "Web", "RedisTypes", "RedisCommands",
             ],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -449,6 +457,7 @@ let package = Package(
         tests(
             "API", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Wire", "API"],
             [nioCore]),
+        tests("Web", at: "Protocols/Web", uses: ["Web", "TestSupport"]),
         tests(
             "HTTP", at: "Protocols/HTTP",
             uses: [

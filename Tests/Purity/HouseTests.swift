@@ -52,7 +52,7 @@ import Testing
 
     @Test func everyFileIsTidy() {
         let folders = ["Sources", "Tests", "docs"].flatMap {
-            tree.files(under: $0, ending: [".swift", ".md", ".proto", ".c", ".h"])
+            tree.files(under: $0, ending: [".swift", ".md", ".proto", ".c", ".h", ".html", ".css", ".js"])
         }
         let others = ["README.md", "Makefile", ".ci/run", "Package.swift"].compactMap { tree.file($0) }
         for breach in (folders + others).flatMap(Rules.untidiness(in:)) { Issue.record("\(breach)") }

@@ -42,9 +42,12 @@ import Testing
         }
     }
 
-    @Test func theCartPageKeepsItsOwnPolicy() async throws {
-        let policy = try #require(try await exchange("GET /cart", [])["Content-Security-Policy"])
-        #expect(policy.contains("script-src") && !policy.contains("sandbox"))
+    @Test(arguments: ["/cart", "/ui"]) func aPageOfOursKeepsItsOwnPolicyAndIsNotCached(path: String) async throws {
+        let answer = try await exchange("GET \(path)", [])
+        let policy = try #require(answer["Content-Security-Policy"])
+        #expect(policy.hasPrefix("default-src 'none'") && policy.contains("script-src") && !policy.contains("sandbox"))
+        #expect(policy.contains("require-trusted-types-for 'script'") == (path == "/ui"))
+        #expect(answer["Cache-Control"] == "no-cache")
     }
 
     @Test(

@@ -1,5 +1,7 @@
 // What a route gives back: status, headers and body as values, before any server sees them.
 
+import CoterieAPI
+import CoterieWeb
 import HTTPTypes
 import NIOCore
 import Synchronization
@@ -36,6 +38,13 @@ struct Answer: Sendable {
 
     init(_ status: HTTPResponse.Status, text: String, contentType: String = "text/plain") {
         self.init(status, body: ByteBuffer(string: text), contentType: contentType)
+    }
+
+    /// A browser asks for it again each time, so an upgrade shows at once.
+    init(page: WebPage) {
+        self.init(.ok, text: page.html, contentType: "text/html; charset=utf-8")
+        headers[.contentSecurityPolicy] = page.policy
+        headers[.cacheControl] = "no-cache"
     }
 
     /// One line of JSON, ended by a line feed.

@@ -37,7 +37,7 @@ struct BucketPath: Hashable, Sendable {
 enum Resource: Hashable, Sendable {
     case root, ping, stats
     case live, ready, metrics
-    /// The page of `CartPage`.
+    /// `WebPage.cart`.
     case cart
     case dashboard
     case object(BucketPath, key: ByteBuffer)

@@ -1,10 +1,11 @@
 // The answering of every call: the checks that all must pass, which route it takes, and the headers that every answer has.
 
 import CoterieAccess
+import CoterieAPI
 import CoterieGateway
 import CoteriePrimitives
-import CoterieAPI
 import CoterieRing
+import CoterieWeb
 import CoterieWire
 import HTTPTypes
 import NIOCore
@@ -174,8 +175,8 @@ final class Routes: @unchecked Sendable {
         case .root: return .answer(ResourceList.answer(accept(of: call), hasCart: servesCart))
         case .ping: return .answer(Answer(.ok, text: "OK", contentType: "text/html"))
         case .live: return .answer(Answer(.ok, text: "live\n"))
-        case .cart: return .answer(CartPage.answer)
-        case .dashboard: return .answer(Dashboard.answer)
+        case .cart: return .answer(Answer(page: .cart))
+        case .dashboard: return .answer(Answer(page: .dashboard))
         case .stats: return task { Answer(.ok, json: await $0.stats()) }
         case .ready: return task { await $0.readiness() }
         case .metrics: return task { await $0.metrics() }
