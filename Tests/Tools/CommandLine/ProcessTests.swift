@@ -17,8 +17,8 @@ import Testing
 @Suite struct ProcessTests {
     private func shell(_ script: String, _ scratch: Scratch, environment: [String: String?] = [:]) throws -> Int32 {
         try Spawn(
-            executable: "/bin/sh", arguments: ["-c", script], environment: environment, log: scratch.path + "/log"
-        ).start()
+            executable: "/bin/sh", arguments: ["-c", script], environment: environment
+        ).start(log: scratch.path + "/log")
     }
 
     @Test func aProcessIsKnownUntilItEnds() async throws {
@@ -107,11 +107,26 @@ import Testing
         #endif
     }
 
+    @Test func aPipedChildAnswersLinesUntilItsInputEnds() async throws {
+        let script = "while read word; do echo got $word; done; printf last; echo trouble >&2; exit 7"
+        let child = try Spawn(executable: "/bin/sh", arguments: ["-c", script]).startPiped()
+        // It must not keep the first child's input open.
+        let other = try Spawn(executable: "/bin/sh", arguments: ["-c", "read word"]).startPiped()
+        child.send(line: "one")
+        child.closeInput()
+        #expect(await child.output.reduce([String]()) { $0 + [$1] } == ["got one", "last"])
+        #expect(await child.errors.reduce([String]()) { $0 + [$1] } == ["trouble"])
+        other.kill()
+        let (exited, killed) = (await child.wait(), await other.wait())
+        #expect(exited.status == 7 && !exited.isSignal)
+        #expect(killed.status == SIGKILL && killed.isSignal)
+    }
+
     @Test func aProgramThatIsNotThereIsNamed() throws {
         let scratch = try Scratch()
-        let spawn = Spawn(executable: "/no/such", arguments: [], log: scratch.path + "/log")
+        let spawn = Spawn(executable: "/no/such", arguments: [])
         do {
-            _ = try spawn.start()
+            _ = try spawn.start(log: scratch.path + "/log")
             Issue.record("it started")
         } catch {
             #expect(error.description == "cannot start /no/such: No such file or directory")
@@ -152,7 +167,7 @@ import Testing
         _ = try LocalDirectory(root).lock()
         try LocalFiles.makeDirectory(root + "/n1/data")
         try LocalFiles.write("1", to: root + "/n1/pid")
-        let pid = try Spawn(executable: "/bin/sh", arguments: ["-c", ":"], log: root + "/n1/log").start()
+        let pid = try Spawn(executable: "/bin/sh", arguments: ["-c", ":"]).start(log: root + "/n1/log")
         // Swift Testing's exit tests wait for any child, and never get past one that nobody reaps.
         #expect(await eventually { LocalCluster.reap(pid) == 0 })
         let modes = try ["", "/n1", "/n1/data", "/lock", "/n1/pid", "/n1/log"].map { name in

@@ -1,14 +1,8 @@
 // Simulations in child processes of this executable, so that a run that traps takes only its own process along.
 
+import CoterieOperatingCommands
 import CoterieServer
 import Foundation
-import Subprocess
-
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
 
 /// One `coterie sim` child.
 enum SimProcess {
@@ -28,43 +22,34 @@ enum SimProcess {
         case kill
     }
 
-    private static let executable = Executable.path(FilePath(Bundle.main.executablePath ?? CommandLine.arguments[0]))
-    /// Far more than a crash report or a shrunk plan takes.
-    private static let maxOutputBytes = 16 << 20
+    private static let executable = Bundle.main.executablePath ?? CommandLine.arguments[0]
 
     /// Runs a child that follows `orders`, and passes on each line that it prints.
     static func run(_ arguments: [String], orders: AsyncStream<Order>, onLine: (String) -> Void) async -> Ending {
+        let child: PipedProcess
         do {
-            let result = try await Subprocess.run(
-                executable, arguments: Arguments(["sim"] + arguments), input: .inputWriter, output: .sequence,
-                error: .string(limit: maxOutputBytes)
-            ) { child in
-                try await withThrowingTaskGroup { group in
-                    group.addTask {
-                        // An order fails if the child has just died, which its ending reports.
-                        for await order in orders {
-                            switch order {
-                            case .seed(let seed): _ = try? await child.standardInputWriter.write("\(seed)\n")
-                            case .noMoreSeeds: try? await child.standardInputWriter.finish()
-                            case .kill: try? child.send(signal: .kill)
-                            }
-                        }
-                    }
-                    let lines = child.standardOutput.strings(
-                        separatedBy: .unicodeScalarSequence(["\n"]), bufferingPolicy: .unbounded)
-                    for try await line in lines { onLine(line) }
-                    group.cancelAll()
-                }
-            }
-            let errors = result.standardError.split(separator: "\n").suffix(20).map(String.init)
-            switch result.terminationStatus {
-            case .exited(let code): return Ending(status: code, isSignal: false, errors: errors)
-            case .signaled(let signal): return Ending(status: signal, isSignal: true, errors: errors)
-            }
+            child = try Spawn(executable: executable, arguments: ["sim"] + arguments).startPiped()
         } catch {
             let reason = "cannot run a worker of the simulator: \(error)"
             return Ending(status: ExitStatus.internalFault.rawValue, isSignal: false, errors: [reason])
         }
+        async let errors = child.errors.reduce([String]()) { $1.isEmpty ? $0 : $0.suffix(19) + [$1] }
+        await withTaskGroup { group in
+            group.addTask {
+                for await order in orders {
+                    switch order {
+                    case .seed(let seed): child.send(line: "\(seed)")
+                    case .noMoreSeeds: child.closeInput()
+                    case .kill: child.kill()
+                    }
+                }
+            }
+            for await line in child.output { onLine(line) }
+            group.cancelAll()
+        }
+        if Task.isCancelled { child.kill() }
+        let (status, isSignal) = await child.wait()
+        return Ending(status: status, isSignal: isSignal, errors: await errors)
     }
 
     /// Runs a child that is given at most one seed, and collects what it prints.

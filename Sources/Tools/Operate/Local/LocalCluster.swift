@@ -111,10 +111,10 @@ package struct LocalCluster: Sendable {
                 directory.data(member.name), "--riak-port", "\(Self.riakPort(beside: member.peer))", "--resp-port",
                 "\(Self.respPort(beside: member.peer))", "--http-cart-page",
             ] + (mayMove ? [MovingOptions.flag] : []),
-            environment: Self.withoutSettings, log: directory.log(member.name))
+            environment: Self.withoutSettings)
         let pid: Int32
         do {
-            pid = try spawn.start()
+            pid = try spawn.start(log: directory.log(member.name))
         } catch {
             throw CommandFailure(.failed, "\(member.name): \(error)")
         }

@@ -1,9 +1,11 @@
-// Starts a process that outlives terminals: a session of its own, so that Ctrl-C and a closing window reach only the
-// command that started it; standard input from nowhere, output to files; no other descriptor and no signal disposition
-// inherited.
+// Starts processes: nodes that outlive their terminal, and workers that are spoken to through pipes. A child inherits no other
+// descriptor than its three streams, and no signal disposition.
+//
+// swift-subprocess cannot start a child that outlives its caller.
 
 import CoterieFileDisk
 import Foundation
+import Synchronization
 
 #if canImport(Glibc)
     import Glibc
@@ -14,22 +16,57 @@ import Foundation
 #endif
 
 /// A process to start.
-struct Spawn: Sendable {
-    var executable: String
-    var arguments: [String]
-    /// Added to this process's environment; nil removes.
-    var environment: [String: String?] = [:]
-    /// Both output streams are appended to this file; created where it does not exist.
-    var log: String
+package struct Spawn: Sendable {
+    private let executable: String
+    private let arguments: [String]
+    private let environment: [String: String?]
 
-    /// Starts it and returns its id; throws the system's reason.
-    func start() throws(SpawnError) -> Int32 {
-        Self.keepDescriptorsFromChildren()
+    /// Held while descriptors are open that a child of another thread must not inherit.
+    private static let starting = Mutex(())
+
+    /// - Parameter environment: added to this process's; nil removes.
+    package init(executable: String, arguments: [String], environment: [String: String?] = [:]) {
+        (self.executable, self.arguments, self.environment) = (executable, arguments, environment)
+    }
+
+    /// Starts it without input and in a session of its own, which neither Ctrl-C nor a closing window reaches.
+    /// - Parameter log: both output streams are appended to this file; created where it does not exist.
+    /// - Returns: its id.
+    func start(log: String) throws(SpawnError) -> Int32 {
         let actions = FileActions()
         actions.open(0, "/dev/null", O_RDONLY)
         actions.open(1, log, O_WRONLY | O_CREAT | O_APPEND)
         actions.duplicate(1, 2)
-        let attributes = Attributes()
+        return try Self.starting.withLock { (_) throws(SpawnError) in try start(actions, Attributes(inNewSession: true))
+        }
+    }
+
+    /// Starts it in this process's group, with a pipe for each stream.
+    package func startPiped() throws(SpawnError) -> PipedProcess {
+        try Self.starting.withLock { (_) throws(SpawnError) in
+            let actions = FileActions()
+            var (own, childs): ([Int32], [Int32]) = ([], [])
+            defer { for descriptor in childs { close(descriptor) } }
+            do throws(SpawnError) {
+                for stream in Int32(0) ... 2 {
+                    var ends: [Int32] = [0, 0]
+                    guard pipe(&ends) == 0 else { throw SpawnError(executable: executable, code: errno) }
+                    if stream == 0 { ends.reverse() }
+                    own.append(ends[0])
+                    childs.append(ends[1])
+                    actions.duplicate(ends[1], stream)
+                }
+                let pid = try start(actions, Attributes(inNewSession: false))
+                return PipedProcess(pid: pid, input: own[0], output: own[1], errors: own[2])
+            } catch {
+                for descriptor in own { close(descriptor) }
+                throw error
+            }
+        }
+    }
+
+    private func start(_ actions: FileActions, _ attributes: Attributes) throws(SpawnError) -> Int32 {
+        Self.keepDescriptorsFromChildren()
         var pid: pid_t = 0
         let words = ([executable] + arguments).map { strdup($0) } + [nil]
         let variables = merged.map { strdup("\($0.key)=\($0.value)") } + [nil]
@@ -39,7 +76,7 @@ struct Spawn: Sendable {
                 posix_spawn(&pid, executable, actions, attributes, words, variables)
             }
         }
-        guard code == 0 else { throw SpawnError(executable: executable, reason: String(cString: strerror(code))) }
+        guard code == 0 else { throw SpawnError(executable: executable, code: code) }
         return pid
     }
 
@@ -60,10 +97,10 @@ struct Spawn: Sendable {
 }
 
 /// Why a process could not be started.
-struct SpawnError: Error, CustomStringConvertible {
+package struct SpawnError: Error, CustomStringConvertible {
     let executable: String
-    let reason: String
-    var description: String { "cannot start \(executable): \(reason)" }
+    let code: Int32
+    package var description: String { "cannot start \(executable): \(String(cString: strerror(code)))" }
 }
 
 #if canImport(Darwin)
@@ -96,11 +133,11 @@ private final class FileActions {
     func pointing<Result>(_ body: (UnsafeMutablePointer<RawActions>) -> Result) -> Result { body(raw) }
 }
 
-/// A session of its own, all signals as by default and none blocked.
+/// All signals as by default and none blocked.
 private final class Attributes {
     private let raw = UnsafeMutablePointer<RawAttributes>.allocate(capacity: 1)
 
-    init() {
+    init(inNewSession: Bool) {
         posix_spawnattr_init(raw)
         var all = sigset_t()
         var none = sigset_t()
@@ -109,7 +146,7 @@ private final class Attributes {
         posix_spawnattr_setsigdefault(raw, &all)
         posix_spawnattr_setsigmask(raw, &none)
         posix_spawnattr_setflags(
-            raw, Int16(POSIX_SPAWN_SETSIGDEF) | Int16(POSIX_SPAWN_SETSIGMASK) | Self.newSession)
+            raw, Int16(POSIX_SPAWN_SETSIGDEF) | Int16(POSIX_SPAWN_SETSIGMASK) | (inNewSession ? Self.newSession : 0))
     }
 
     deinit {
