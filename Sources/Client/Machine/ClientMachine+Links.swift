@@ -41,7 +41,7 @@ extension ClientMachine {
     private var hello: Hello {
         Hello(
             clusterName: clusterName ?? "", speaker: .client(name: settings.name), epoch: layout?.epoch ?? Epoch(0),
-            layoutDigest: layout?.digest ?? 0)
+            layoutDigest: 0)
     }
 
     private mutating func remove(_ id: LinkID) {

@@ -40,11 +40,12 @@ extension Layout {
             let present = content.members.filter { $0.standing != .lost }
             voters = Layout.voters(among: present)
             presentCount = present.count
-            let proto = content.proto
             var bytes = ByteBuffer()
-            bytes.writeMessage(proto)
+            bytes.writeMessage(content.proto)
             encoded = bytes
-            digest = proto.digest
+            digest = bytes.withUnsafeReadableBytes {
+                stableHash($0, key: HashKey(0x6c61_796f_7574_2031, 0x6469_6765_7374_2031))
+            }
         }
     }
 }

@@ -6,7 +6,7 @@ import CoterieProtobuf
 import NIOCore
 
 extension Layout {
-    /// The format that is written, and the newest that is read.
+    /// The format that is written, and the newest that is read. Clients refuse a higher one, so new fields do not raise it.
     static let format: UInt64 = 4
 
     /// The bytes of `layout.proto`.
@@ -96,39 +96,7 @@ extension Layout.Content {
     }
 }
 
-extension Layout {
-    /// Whether a client that sends this digest has this layout. O(size of the layout).
-    ///
-    /// The placement of Redis' keys does not count: to a client it is only advice on whom to ask, and a node with an empty store may
-    /// have told the wrong one. Older clients drop it, and the properties that they do not know.
-    package func matches(clientDigest: UInt64) -> Bool {
-        var known = parts.content.proto
-        for bySlot in [true, false] {
-            known.placesRedisBySlot = bySlot
-            if known.digest == clientDigest { return true }
-        }
-        for index in known.bucketTypes.indices {
-            known.bucketTypes[index].properties.ordered = 0
-            known.bucketTypes[index].properties.more.removeAll()
-        }
-        return known.digest == clientDigest
-    }
-}
-
 extension ProtoLayout {
-    /// The hash of the layout's bytes in the lowest format that has all its fields. Clients compute it too and send it in
-    /// their hello, so this definition is part of the protocol, whichever format the layout came in.
-    var digest: UInt64 {
-        var lowest = self
-        lowest.format = lowestFormat
-        if lowest.format < 3 { lowest.clearNextMember() }
-        var bytes = ByteBuffer()
-        bytes.writeMessage(lowest)
-        return bytes.withUnsafeReadableBytes {
-            stableHash($0, key: HashKey(0x6c61_796f_7574_2031, 0x6469_6765_7374_2031))
-        }
-    }
-
     fileprivate var lowestFormat: UInt64 {
         if hasPartitionsAtOnce { return 4 }
         let skipsNumbers = hasNextMember && nextMember != (members.last?.number ?? 0) &+ 1

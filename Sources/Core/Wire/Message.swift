@@ -84,7 +84,7 @@ public struct Hello: Hashable, Sendable {
     public var minVersion: UInt32
     public var maxVersion: UInt32
     public var epoch: Epoch
-    /// `Layout.digest`; 0 from a client that has none.
+    /// A member's `Layout.digest`. A client's means nothing, because a client drops the fields that it does not know.
     public var layoutDigest: UInt64
     /// The random id that the members of one cluster share; 0 from a client, and from a member that has not learnt it yet.
     public var clusterID: UInt64 = 0
@@ -93,8 +93,8 @@ public struct Hello: Hashable, Sendable {
     /// From a member, for the nodes that join through it.
     public var ports = ProtocolPorts()
 
-    /// What this program speaks with clients, whose messages are the same in all versions. Version 4 adds wide pages.
-    public static let versions: ClosedRange<UInt32> = 3 ... 5
+    /// What this program speaks with clients, whose messages are the same in both versions.
+    public static let versions: ClosedRange<UInt32> = 4 ... 5
     /// The oldest version that another member may speak.
     public static let oldestOfMembers: UInt32 = 5
     /// The newest version that both ends speak; nil where there is none.

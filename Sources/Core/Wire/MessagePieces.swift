@@ -12,11 +12,6 @@ enum FramePiece: UInt16, Sendable {
     case last = 0xc000
 }
 
-extension Hello {
-    /// Whether the speaker takes messages in pieces.
-    public var takesPieces: Bool { maxVersion >= 4 }
-}
-
 /// The rest of a long message that is being sent.
 public struct MessagePieces: Sendable {
     private let kind: MessageKind

@@ -54,10 +54,12 @@ struct Handshake {
                     + "\(Hello.oldestOfMembers) or later: stop all nodes, then start them all with the new release")
         }
         if hello.spoken != nil { return nil }
+        let step =
+            hello.maxVersion < Hello.versions.lowerBound ? ": rebuild the program against the current client" : ""
         return Refusal(
             .unsupportedVersion,
             "protocol versions \(hello.minVersion) to \(hello.maxVersion); \(local.name) speaks "
-                + "\(Hello.versions.lowerBound) to \(Hello.versions.upperBound)")
+                + "\(Hello.versions.lowerBound) to \(Hello.versions.upperBound)\(step)")
     }
 
     private func clusterObjection(_ hello: Hello) -> Refusal? {
@@ -92,11 +94,11 @@ struct Handshake {
         return nil
     }
 
+    /// Only members must agree. A client's layout is advice on whom to ask, and a newer epoch makes the client fetch it again.
     private func layoutObjection(_ hello: Hello) -> Refusal? {
-        guard hello.epoch == layout.epoch, hello.layoutDigest != 0, hello.layoutDigest != layout.digest else {
-            return nil
-        }
-        if case .client = hello.speaker, layout.matches(clientDigest: hello.layoutDigest) { return nil }
+        guard case .member = hello.speaker, hello.epoch == layout.epoch, hello.layoutDigest != 0,
+            hello.layoutDigest != layout.digest
+        else { return nil }
         return Refusal(
             .differentLayout,
             "the layouts of \(layout.epoch) differ: \(String(hello.layoutDigest, radix: 16)) there, "

@@ -126,7 +126,7 @@ extension Network {
         connection.raiseLimits(
             maxFrameBytes: limits.maxFrameBytes, maxBacklogBytes: settings.maxClientBacklogBytes,
             pauseBytes: settings.pauseClientBytes)
-        connection.sendsPieces = hello.takesPieces
+        connection.sendsPieces = true
         connection.expectWholeFrames(within: settings.frameTimeout)
         if faults != nil, case .client(let name) = hello.speaker {
             connection.clientName = name

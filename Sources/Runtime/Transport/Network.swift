@@ -115,7 +115,7 @@ public final class Network: @unchecked Sendable {
             connection.doom(.lost("it does not read its answers: \(connection.backlogBytes) bytes wait"))
             return false
         case .tooLong(let bytes):
-            guard let shorter = message.shortened(from: bytes, limit: limits.maxFrameBytes) else { return false }
+            guard let shorter = message.shortened(from: bytes) else { return false }
             if case .accepted = connection.send(shorter) { return true }
             return false
         }
@@ -241,12 +241,13 @@ public final class Network: @unchecked Sendable {
 }
 
 extension Message {
-    /// What is answered instead of a response whose object does not fit a frame; nil where nothing can be left out.
-    fileprivate func shortened(from bytes: Int, limit: Int) -> Message? {
+    /// What is answered instead of a response whose object does not fit a message; nil where nothing can be left out.
+    fileprivate func shortened(from bytes: Int) -> Message? {
         guard case .response(var response) = self else { return nil }
         switch response.reply.result {
         case .object:
-            let text = "the answer has \(bytes) bytes with all siblings; maxFrameBytes is \(limit)"
+            let text =
+                "the answer has \(bytes) bytes with all siblings; a message has at most \(Limits.maxMessageBytes)"
             response.reply.result = .failed(Failure(.valueTooLarge, text))
         case .stored(let context, .some): response.reply.result = .stored(context: context, object: nil)
         case .stored, .failed: return nil

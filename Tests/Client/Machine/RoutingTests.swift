@@ -14,6 +14,14 @@ import Testing
         }
     }
 
+    @Test func aLayoutWithFieldsOfALaterReleaseIsUsed() throws {
+        var (rig, later) = (Rig.connected(), Rig.layout(epoch: 2).encoded())
+        later.writePresent(100, varint: 7)
+        let link = try #require(rig.links[1])
+        #expect(rig.feed(.received(link, .layoutReply(LayoutReply(layout: later)))) == ["learnt \(Epoch(2))"])
+        #expect(rig.put("k") == ["put #1 → \(Rig.owners("k")[0])"])
+    }
+
     @Test func readsAreSharedByTheOwners() {
         var rig = Rig.connected()
         let owners = Rig.owners("k")

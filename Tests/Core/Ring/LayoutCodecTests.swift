@@ -32,38 +32,37 @@ import Testing
         #expect(try Layout(decoding: layout.encoded()) == layout)
     }
 
-    @Test func aClientThatDropsThePropertyOrderedHasAKnownDigest() throws {
+    @Test func theDigestCoversThePropertyOrdered() throws {
         func layout(_ ordered: OrderedMode?) throws -> Layout {
             try Tiny.layout(types: [
                 BucketType(name: "t", n: 1, kind: .lww, properties: BucketProperties(r: .one, ordered: ordered))
             ])
         }
         #expect(try layout(.all).digest != layout(nil).digest)
-        #expect(try layout(.all).matches(clientDigest: layout(nil).digest))
     }
 
-    /// Stores of earlier releases hold these bytes, and clients of those releases send these digests in their hello.
+    /// Stores of earlier releases hold these bytes.
     @Test(arguments: 1 ... 4)
     func eachFormatIsReadAsTheSameLayoutWithTheSameDigest(format: Int) throws {
-        let (text, digest) = GoldenLayout.byFormat[format - 1]
+        let text = GoldenLayout.byFormat[format - 1]
         let layout = try Tiny.layout(ofFormat: format)
         let read = try Layout(decoding: #require(bytesOf(text)))
         read.checkInvariants()
         #expect(read == layout && read.encoded() == layout.encoded())
-        #expect(String(read.digest, radix: 16) == digest)
+        #expect(read.digest == layout.digest)
     }
 
     /// Field 13, the next member's number, is written always; formats 1 and 2 did not have it.
     @Test(arguments: zip(1 ... 4, ["6804", "6804", "", ""]))
     func everyLayoutIsWrittenInFormatFour(format: Int, added: String) throws {
-        let expected = "0804" + GoldenLayout.byFormat[format - 1].hex.dropFirst(4) + added
+        let expected = "0804" + GoldenLayout.byFormat[format - 1].dropFirst(4) + added
         #expect(hex(try Tiny.layout(ofFormat: format).encoded()) == expected)
     }
 
     /// What a transition needs is in no format below the third, so that no old node acts on half of it.
     @Test func aTransitionInAnEarlierFormatIsRefused() throws {
         for field in ["5a020300", "6204010101" + "01", "6809", "3801"] {
-            let text = GoldenLayout.format3.hex
+            let text = GoldenLayout.format3
             #expect(text.contains(field))
             let only = "0802" + field
             let bytes = try #require(bytesOf(field == "3801" ? "0802" + "4202" + field : only))
@@ -142,6 +141,22 @@ import Testing
         bytes.writePresent(101, fixed64: 7)
         bytes.writePresent(102, string: "later")
         #expect(try Layout(decoding: bytes) == Tiny.layout())
+    }
+
+    /// What a later release may add, and what the client of 0.1.0 skips in the same way.
+    @Test func unknownFieldsOfMembersAndPropertiesAreSkipped() throws {
+        func field(_ number: UInt8, _ body: String) -> String {
+            hex(ByteBuffer(bytes: [number << 3 | 2, UInt8(body.count / 2)])) + body
+        }
+        let (unknown, known) = ("f80107", try Tiny.layout(ofFormat: 2))
+        let type = "0a0764656661756c7410021801"
+        let later = hex(known.encoded())
+            .replacingFirst(
+                field(9, type + field(4, "")), with: field(9, type + field(4, field(13, unknown) + unknown) + unknown)
+            )
+            .replacingFirst("422d0801", with: "4230" + unknown + "0801")
+        #expect(later.ranges(of: unknown).count == 4)
+        #expect(try Layout(decoding: #require(bytesOf(later))) == known)
     }
 
     @Test func aLaterFormatIsRefusedWhateverFollows() throws {

@@ -99,8 +99,6 @@ struct RedisPlacementTests {
         let (new, old) = try (layout(), layout(bySlot: false))
         #expect(try Layout(first: ClusterDefinition(name: "test", members: makeMembers(4))) == new)
         #expect(new.digest != old.digest)
-        #expect(new.matches(clientDigest: old.digest) && old.matches(clientDigest: new.digest))
-        #expect(try !new.matches(clientDigest: layout(partitions: 8).digest))
         // An older client skips the one field at the end, and finds the format that it knows.
         #expect(Array(buffer: new.encoded()) == Array(buffer: old.encoded()) + [15 << 3, 1])
         #expect(old.isOlderTwin(of: new) && !new.isOlderTwin(of: old) && !old.isOlderTwin(of: old))

@@ -241,17 +241,16 @@ struct ClientTests {
         try await node.stop()
     }
 
-    @Test func anAnswerThatNoFrameHoldsBecomesOneThatSaysSo() async throws {
+    @Test func anAnswerThatNoMessageHoldsBecomesOneThatSaysSo() async throws {
         var limits = Limits()
         limits.maxValueBytes = 1_000
         limits.maxFrameBytes = 70_000
         let node = try await node(limits: limits)
         let raw = try await RawConnection.connect(to: node.endpoint)
-        // A client from before there were pieces.
-        let hello = Hello(
-            clusterName: "", speaker: .client(name: "old"), maxVersion: 3, epoch: Epoch(0), layoutDigest: 0)
-        try await raw.say(.hello(hello), .get(1))
+        try await raw.say(.helloClient(), .get(1))
         try await node.waitFor(.received(.get(1), .client(first)))
+        // Without pieces a message ends at a frame's size, and not at a gigabyte.
+        try await node.run { [first] in $0.network.clients[first]?.sendsPieces = false }
         var object = CausalObject()
         let replica = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))
         object.write(dot: Dot(replica, 1), payload: ByteBuffer(repeating: 1, count: 80_000), observed: .init())

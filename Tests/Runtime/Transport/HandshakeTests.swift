@@ -3,6 +3,7 @@
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
+import NIOCore
 import Testing
 
 @testable import CoterieTransport
@@ -58,7 +59,7 @@ struct HandshakeTests {
             $0.minVersion = 7
             $0.maxVersion = 9
         }
-        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 3 to 5"))
+        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 4 to 5"))
         #expect(
             refusal { $0.speaker = .member(number: MemberNumber(9), name: "n9", nonce: 1) }.reason == .unknownMember)
         let renamed = refusal { $0.speaker = .member(number: MemberNumber(1), name: "n3", nonce: 1) }
@@ -72,16 +73,30 @@ struct HandshakeTests {
         #expect(handshake.objection(to: hello { ($0.epoch, $0.layoutDigest) = (Epoch(2), 77) }) == nil)
     }
 
-    @Test(arguments: [3, 4]) func aNodeOfAnEarlierReleaseIsToldToUpgradeAndItsClientsAreLetIn(version: UInt32) throws {
-        let old = try #require(handshake.objection(to: hello { $0.maxVersion = version }))
+    @Test(arguments: [3, 4]) func aNodeOfAnEarlierReleaseIsToldToUpgrade(version: UInt32) throws {
+        let old = try #require(handshake.objection(to: hello { ($0.minVersion, $0.maxVersion) = (3, version) }))
         #expect(old.reason == .unsupportedVersion && old.text.contains("stop all nodes"))
-        #expect(handshake.objection(to: hello { ($0.speaker, $0.maxVersion) = (.client(name: "cli"), version) }) == nil)
     }
 
-    @Test func aClientFromBeforeTheFirstReleaseIsRefused() {
-        let old = hello { ($0.speaker, $0.minVersion, $0.maxVersion) = (.client(name: "cli"), 1, 2) }
-        #expect(
-            handshake.objection(to: old) == Refusal(.unsupportedVersion, "protocol versions 1 to 2; n2 speaks 3 to 5"))
+    @Test func aClientFromBeforeTheFirstReleaseIsToldToRebuild() {
+        let old = hello { ($0.speaker, $0.minVersion, $0.maxVersion) = (.client(name: "cli"), 3, 3) }
+        let text = "protocol versions 3 to 3; n2 speaks 4 to 5: rebuild the program against the current client"
+        #expect(handshake.objection(to: old) == Refusal(.unsupportedVersion, text))
+    }
+
+    /// That client hashes only the fields that it knows, so its digest of a later layout is not the node's.
+    @Test func aClientOfTheFirstReleaseIsLetInWhateverItsDigest() throws {
+        // The body of a hello that the client of 0.1.0 sent, in the cluster "test" at epoch 1.
+        let body = try ByteBuffer(
+            plainHexEncodedBytes:
+                "0a047465737412160a14636f746572696520636f6d6d616e64206c696e6520032804300139931682fa8edb5c83")
+        guard case .hello(let sent) = try Message.decode(kind: .hello, body: body) else {
+            throw Refusal(.malformed, "")
+        }
+        #expect(sent.epoch == layout.epoch && ![0, layout.digest].contains(sent.layoutDigest))
+        #expect(handshake.objection(to: sent) == nil)
+        let answer = handshake.local.hello(layout)
+        #expect((answer.minVersion ... answer.maxVersion).contains(sent.maxVersion), "it checks the node in turn")
     }
 
     @Test func aRangeOfVersionsThatHoldsOursWillDo() {

@@ -30,8 +30,6 @@ final class PageReader: @unchecked Sendable {
     private let tick: EndOfTick
     private var connection: NativeConnection?
     private var isConnected = false
-    /// A node of version 3 would answer a wide page for its first group alone.
-    private var takesWidePages = false
     private var question: Question?
     private var questions: UInt64 = 0
     /// The task that reads was cancelled: it stays so.
@@ -88,7 +86,6 @@ final class PageReader: @unchecked Sendable {
         guard let question else { return }
         guard let connection else { return connect() }
         guard isConnected else { return }
-        guard takesWidePages || !question.page.isWide else { return end(.success(.tooWide)) }
         _ = connection.send(.listPage(question.page))
     }
 
@@ -121,7 +118,7 @@ final class PageReader: @unchecked Sendable {
 
 extension PageReader: NativeConnectionOwner {
     func connected(_ connection: NativeConnection, _ hello: Hello) {
-        (isConnected, takesWidePages) = (true, hello.maxVersion >= 4)
+        isConnected = true
         send()
     }
 

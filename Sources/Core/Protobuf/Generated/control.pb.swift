@@ -219,7 +219,7 @@ package nonisolated struct ProtoHello: Sendable {
   /// of the speaker's layout; 0: none
   package var epoch: UInt64 = 0
 
-  /// 0: none
+  /// 0: none; a client's is ignored
   package var layoutDigest: UInt64 = 0
 
   /// random, shared by the members of one cluster; 0: not known
@@ -1467,7 +1467,7 @@ package nonisolated struct ProtoListPage: Sendable {
   /// between members: changes whenever a listing begins at the asker
   package var listing: UInt64 = 0
 
-  /// ascending, behind partition; a node of version 3 ignores them
+  /// ascending, behind partition
   package var morePartitions: [UInt64] = []
 
   /// the page has what a read of so many owners has; absent: what a majority has acknowledged
