@@ -6,7 +6,8 @@
 //     text  := base64url of the bytes, without padding
 //
 // Counters run per partition, so the vector of one key can cover unread values of another. The key tag, a SipHash-2-4 of the encoded
-// key, catches that mistake. It is no secret and proves nothing. Version 1 names no key, and is accepted for every key.
+// key, catches that mistake. It is no secret and proves nothing. Version 1 names no key: histories and entity tags use it, and
+// requests cannot.
 //
 // Contexts come from outside: nothing in here traps or reserves memory by what they claim.
 
@@ -59,7 +60,8 @@ public struct CausalContext: Hashable, Sendable {
 
     /// The vector, for a request of this key.
     public func vector(for key: ObjectKey) throws(ContextError) -> VersionVector {
-        guard keyTag == nil || keyTag == Self.tag(of: key) else { throw .ofAnotherKey }
+        guard let keyTag else { throw .namesNoKey }
+        guard keyTag == Self.tag(of: key) else { throw .ofAnotherKey }
         return vector
     }
 
@@ -196,6 +198,8 @@ public enum ContextError: Error, Hashable, Sendable {
     case malformed(EncodingFault)
     /// It was handed out for another key than that of the request.
     case ofAnotherKey
+    /// It has version 1, which could pass for the context of any key.
+    case namesNoKey
 
     init(_ fault: EncodingFault) {
         self =
@@ -223,6 +227,8 @@ extension ContextError: CustomStringConvertible {
         case .malformed(let fault): "causal context: \(fault)"
         case .ofAnotherKey:
             "causal context: it belongs to another key; read this key and send its context, or send none"
+        case .namesNoKey:
+            "causal context: format version 1 names no key and is no longer accepted; read the key again and send that context"
         }
     }
 }

@@ -84,7 +84,10 @@ import Testing
             #expect(error?.code == .malformedContext)
             let misplaced = #expect(throws: CoterieError.self) { try carts.context(context.text, for: "bob") }
             #expect(misplaced?.code == .contextOfAnotherKey)
-            #expect(try carts.context("AQEBAAAAAAAAAAEABxdv8zw", for: "bob").isEmpty == false, "format 1 names no key")
+            let keyless = #expect(throws: CoterieError.self) {
+                try carts.context("AQEBAAAAAAAAAAEABxdv8zw", for: "bob")
+            }
+            #expect(keyless?.code == .malformedContext)
         }
     }
 

@@ -40,7 +40,7 @@ import Testing
         ObjectKey(type: "default", bucket: "users", key: "alice"),
         ObjectKey(type: "lww", bucket: "carts", key: "alice"),
         ObjectKey(type: "default", bucket: "cart", key: "salice"),
-    ]) func aContextServesItsOwnKeyOnlyUnlessItIsOfVersionOne(other: ObjectKey) throws {
+    ]) func aContextServesItsOwnKeyOnlyAndOneOfVersionOneNone(other: ObjectKey) throws {
         let given = CausalContext(three.vector, of: alice)
         for form in [given.encoded(), ByteBuffer(string: given.text)] {
             let context = try CausalContext(bytesOrText: form)
@@ -48,7 +48,7 @@ import Testing
             #expect(throws: ContextError.ofAnotherKey) { try context.vector(for: other) }
         }
         for form in [three.encoded(), ByteBuffer(string: three.text)] {
-            #expect(try CausalContext(bytesOrText: form).vector(for: other) == three.vector)
+            #expect(throws: ContextError.namesNoKey) { try CausalContext(bytesOrText: form).vector(for: other) }
         }
     }
 

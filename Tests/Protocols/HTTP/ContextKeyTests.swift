@@ -58,10 +58,11 @@ import Testing
         }
     }
 
-    @Test func aContextOfFormatOneStillReplacesWhatItSaw() async throws {
+    @Test func aContextOfFormatOneIsRefusedWithWhatToDo() async throws {
         node.putConcurrently("b", "k", "old")
         let headers: HTTPFields = json + [.vclock: "AQEBASNFZ4mrze8AAZzNHVU="]
-        #expect(try await node.answer(.put, "/buckets/b/keys/k", headers, body: "new").status == .noContent)
-        #expect(String(buffer: try await node.answer(.get, "/buckets/b/keys/k").body) == "new")
+        let answer = try await node.answer(.put, "/buckets/b/keys/k", headers, body: "new")
+        #expect(answer.status == .badRequest && String(buffer: answer.body).contains("read the key again"))
+        #expect(String(buffer: try await node.answer(.get, "/buckets/b/keys/k").body) == "old")
     }
 }

@@ -30,7 +30,8 @@ private struct Mutator {
     static let values = [
         "text/plain", "application/json", "*/*", "a/b;q=0.5, c/d", "multipart/mixed", ";;;", "\"a\", W/\"b\", *", "*",
         "</buckets/b/keys/k>; riaktag=\"t\"", "</riak/b/k>; riaktag=t, <", "Sun, 06 Nov 1994 08:49:37 GMT", "1", "-1",
-        "99999999999999999999", "AQEBASNFZ4mrze8AAZzNHVU", "AQ", "chunked", "close", "100-continue", "\u{80}é", "",
+        "99999999999999999999", "AQEBASNFZ4mrze8AAZzNHVU", "AgEBASNFZ4mrze8AAeo9JeLLrEKIMqCMyg==", "AQ", "chunked",
+        "close", "100-continue", "\u{80}é", "",
         "text/plain; charset=\"", ",,, ,", "q=", "0.", "a=b; c", "Sun Nov 31 00:00:60 0000", "h2c",
     ]
     static let bodies = [

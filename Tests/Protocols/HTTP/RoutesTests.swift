@@ -1,7 +1,6 @@
 import CoterieCausality
 import CoterieFakeNode
 import CoteriePrimitives
-import CoterieAPI
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -11,6 +10,7 @@ import NIOCore
 import Synchronization
 import Testing
 
+@testable import CoterieAPI
 @testable import CoterieHTTP
 
 extension FakeNode {
@@ -32,7 +32,7 @@ extension FakeNode {
             .get,
             "/buckets/b/keys/k?r=one&pr=0&w=all&node_confirms=quorum&basic_quorum=TRUE&notfound_ok=false"
                 + "&sloppy_quorum=false&n_val=3&timeout=250&dw=default&rw=2&_unknown=x",
-            [.minContext: CausalContext(context).text])
+            [.minContext: CausalContext(context, of: ObjectKey(type: "default", bucket: "b", key: "k")).text])
         var expected = RequestOptions()
         expected.r = .one
         expected.pr = .count(0)
@@ -67,7 +67,10 @@ extension FakeNode {
             ([.ifMatch: "\"a\", b, W/\"c\""], .anyVtag(["a", "b"])),
             ([.ifNoneMatch: "\"a\", W/\"c\""], .noVtag(["a", "c"])),
             ([.ifUnmodifiedSince: text], .unmodifiedSince(date)), ([.ifModifiedSince: text], .modifiedSince(date)),
-            ([.ifNotModified: CausalContext(context).text], .unmodified(context)),
+            (
+                [.ifNotModified: CausalContext(context, of: ObjectKey(type: "default", bucket: "b", key: "k")).text],
+                .unmodified(context)
+            ),
             ([.ifMatch: "\"a\"", .ifUnmodifiedSince: text], .anyVtag(["a"])),
         ]
         for (headers, condition) in cases {

@@ -14,6 +14,8 @@ import zlib
 QUORUM, ALL, ONE = 4294967293, 4294967292, 4294967294
 EQUAL, RANGE = 0, 1
 COUNTER, SET, REGISTER, FLAG, MAP = 1, 2, 3, 4, 5
+# The key tags (CausalContext.swift) of default/carts/alice, sets/users/online and maps/users/name1.
+ALICE, ONLINE, NAME1 = "cb958d1ae71bfdbb", "f9d8425b3b6f5c78", "aa517458328de1b9"
 
 
 def varint(number):
@@ -42,9 +44,9 @@ def message(fields):
     return out
 
 
-def context(count):
+def context(count, tag=ALICE):
     """What the node of the test answers as the context of a key whose last write was its `count`-th."""
-    body = bytes.fromhex("0101010123456789abcdef00") + varint(count)
+    body = bytes.fromhex("0201010123456789abcdef00") + varint(count) + bytes.fromhex(tag)
     return body + zlib.crc32(body).to_bytes(4, "big")
 
 
@@ -100,7 +102,7 @@ def go():
     client.send(82, {1: "pages", 2: "home", 3: "counters", 5: {1: {}}, 9: 1})
     client.send(80, {1: "pages", 2: "home", 3: "counters"})
     client.send(82, {1: "users", 2: "online", 3: "sets", 5: {2: {1: ["alice", "bob"]}}, 9: 1})
-    client.send(82, {1: "users", 2: "online", 3: "sets", 4: context(8), 5: {2: {2: "bob"}}, 9: 1})
+    client.send(82, {1: "users", 2: "online", 3: "sets", 4: context(8, ONLINE), 5: {2: {2: "bob"}}, 9: 1})
     client.send(82, {1: "users", 2: "alice", 3: "maps", 9: 1, 5: {3: {2: [
         {1: {1: "visits", 2: COUNTER}, 2: {1: signed(1)}}, {1: {1: "friends", 2: SET}, 3: {1: "bob"}},
         {1: {1: "name", 2: REGISTER}, 4: "Alice"}, {1: {1: "paid", 2: FLAG}, 5: 1},
@@ -144,7 +146,7 @@ def ruby():
     client.says("data types answer with their value always")
     client.send(82, {1: "users", 2: "online", 3: "sets", 5: {2: {1: "alice"}}, 9: 1})
     client.send(80, {1: "users", 2: "online", 3: "sets"})
-    client.send(82, {1: "users", 2: "online", 3: "sets", 4: context(6), 5: {2: {2: "alice"}}, 9: 1})
+    client.send(82, {1: "users", 2: "online", 3: "sets", 4: context(6, ONLINE), 5: {2: {2: "alice"}}, 9: 1})
     client.write()
 
 
@@ -177,7 +179,7 @@ def java():
     client.send(82, {1: "users", 3: "maps", 5: {3: {2: [
         {1: {1: "name", 2: REGISTER}, 4: "Alice"}, {1: {1: "paid", 2: FLAG}, 5: 2}]}}, 9: 1})
     client.send(80, {1: "users", 2: "name1", 3: "maps", 11: 1})
-    client.send(82, {1: "users", 2: "name1", 3: "maps", 4: context(4), 5: {3: {1: {1: "name", 2: REGISTER}}}})
+    client.send(82, {1: "users", 2: "name1", 3: "maps", 4: context(4, NAME1), 5: {3: {1: {1: "name", 2: REGISTER}}}})
     client.send(13, {1: "carts", 2: "alice", 4: context(2), 5: QUORUM, 6: QUORUM, 13: "default"})
     client.write()
 
