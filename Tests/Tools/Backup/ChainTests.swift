@@ -67,6 +67,13 @@ import Testing
         #expect(refusal(of: "b") == "a/SHA256SUMS is damaged: it does not list every file of the backup")
     }
 
+    @Test(arguments: [(1, "make a new backup"), (3, "use a newer coterie")])
+    func anotherFormatIsRefusedWithWhatToDo(_ format: Int, _ step: String) {
+        let json = Data(#"{"manifest":{"format":\#(format)}}"#.utf8)
+        let failure = #expect(throws: CommandFailure.self) { _ = try BackupDirectory.decode(json, at: "m") }
+        #expect(failure?.message == "m has the format \(format), and this program reads format 2: \(step)")
+    }
+
     @Test func anotherBackupInTheBasesPlaceIsRefused() async throws {
         try FileManager.default.removeItem(atPath: folder["a"])
         try await holders.save(to: folder["a"])

@@ -104,7 +104,7 @@ import Testing
             foreground: ["reads": .init(now: 9_200, calm: 1_100)])
         var other = own
         other.node = "n2"
-        other.background?.yieldingMilliseconds = nil
+        other.background.yieldingMilliseconds = nil
         let report = ClusterReport(layout: try layout(), status: own, others: [other])
         let lines = ClusterStatusText(report: report, output: output).lines
         #expect(

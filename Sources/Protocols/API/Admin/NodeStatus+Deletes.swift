@@ -11,8 +11,8 @@ extension NodeStatus {
         public var waiting: Int
         /// Markers that every owner has, and that rest until all members are rounds further.
         public var resting: Int
-        /// Keys in which the node is to discharge notes of removed sums; nil of an older version.
-        public var noted: Int?
+        /// Keys in which the node is to discharge notes of removed sums.
+        public var noted: Int
         /// Whether the store is being looked through for markers that are in no number yet.
         public var isSearching: Bool
         /// By name: owners that have not told that they have what the waiting markers need.
@@ -23,7 +23,7 @@ extension NodeStatus {
         public var sinceMilliseconds: Int64?
 
         public init(
-            round: UInt64, wantedRound: UInt64, waiting: Int, resting: Int, noted: Int? = nil, isSearching: Bool,
+            round: UInt64, wantedRound: UInt64, waiting: Int, resting: Int, noted: Int, isSearching: Bool,
             unadvertised: [String],
             behind: [String], sinceMilliseconds: Int64?
         ) {

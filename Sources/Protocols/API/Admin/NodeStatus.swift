@@ -43,16 +43,16 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     /// The scrub: `passes` (complete walks since the start), `walked_groups` of `groups` in this one, `differing_keys` that
     /// wait to be read, `ms_since_last_pass` where there was one.
     public var scrub: [String: Int] = [:]
-    /// What became of deletes; nil from a node of before there were rounds.
+    /// What became of deletes.
     public var deletes: Deletes?
     /// How far a change of the members is; absent while no slot moves.
     public var transition: Transition?
-    /// The budget for background work; nil from a node of before there was one.
-    public var background: Background?
+    /// The budget for background work.
+    public var background = Background(percent: 100, operationsPerSecond: 0, bytesPerSecond: 0)
     /// What this node keeps for other owners, by owner.
     public var hints: [Hints] = []
     /// How long `service` has been what it is.
-    public var serviceMilliseconds: Int64?
+    public var serviceMilliseconds: Int64 = 0
     /// By how much the clock leads those of most others (behind, where negative); absent where that is as it should be.
     public var clockAheadMilliseconds: Int64?
     /// How long ago this node last had all that the other owners had told it; absent: not yet since its start.

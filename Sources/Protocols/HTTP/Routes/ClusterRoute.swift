@@ -61,8 +61,8 @@ extension Routes {
         let absent = AbsentMembers(status)
         let plan = try plan(staged, query, absent)
         let slots = plan.before.owners.count { $0 == gateway.info.member }
-        let sizes = status.storage["live_bytes"].flatMap { bytes in
-            status.background.map { PlanSizes(bytesPerSlot: bytes / max(slots, 1), bytesPerSecond: $0.bytesPerSecond) }
+        let sizes = status.storage["live_bytes"].map {
+            PlanSizes(bytesPerSlot: $0 / max(slots, 1), bytesPerSecond: status.background.bytesPerSecond)
         }
         var report = plan.report(sizes: sizes)
         report.notes = absent.warnings(for: plan.next) + report.notes

@@ -29,11 +29,7 @@ function draw() {
   drawSwitches();
 }
 
-async function askLayout(origins) {
-  const layout = await askAny(origins, "/admin/layout?owners=true");
-  if (!layout.owners) throw new Error("the node that answered has an older version, which does not tell the owners");
-  return layout;
-}
+const askLayout = origins => askAny(origins, "/admin/layout?owners=true");
 
 // A cluster that was gone may have been made anew, with the same name and epoch.
 let wasGone = false;

@@ -47,7 +47,7 @@ package struct BackupDirectory: Sendable {
     }
 
     /// The manifest with the number of record files, by which a list of checksums that has lost lines is noticed.
-    private struct Sealed: Codable {
+    struct Sealed: Codable {
         let manifest: Manifest
         let files: Int
     }
@@ -81,7 +81,7 @@ package struct BackupDirectory: Sendable {
         (manifest, self.checksums) = (sealed.manifest, checksums)
     }
 
-    private static func decode(_ json: Data, at path: String) throws(CommandFailure) -> Sealed {
+    static func decode(_ json: Data, at path: String) throws(CommandFailure) -> Sealed {
         struct Versioned: Decodable {
             struct Format: Decodable { let format: Int }
             let manifest: Format
@@ -89,11 +89,12 @@ package struct BackupDirectory: Sendable {
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
         if let format = try? decoder.decode(Versioned.self, from: json).manifest.format,
-            !(1 ... Manifest.newestFormat).contains(format)
+            format != Manifest.currentFormat
         {
+            let step = format > Manifest.currentFormat ? "use a newer coterie" : "make a new backup"
             throw CommandFailure(
                 .badData,
-                "\(path.printable) has the format \(format), and this program reads formats 1 to \(Manifest.newestFormat): use a newer coterie"
+                "\(path.printable) has the format \(format), and this program reads format \(Manifest.currentFormat): \(step)"
             )
         }
         guard let sealed = try? decoder.decode(Sealed.self, from: json) else {

@@ -10,7 +10,7 @@ import Foundation
 import NIOCore
 
 package struct Manifest: Codable, Hashable, Sendable {
-    package var format = Self.newestFormat
+    package var format = Self.currentFormat
     /// Random. By it, an incremental backup knows its base.
     package var id = UUID().uuidString.lowercased()
     package var cluster: String
@@ -37,8 +37,8 @@ package struct Manifest: Codable, Hashable, Sendable {
         package var path: String
     }
 
-    /// Format 2 adds lists, and records that hold a collection in place of an object.
-    static let newestFormat = 2
+    /// The only one that is read: format 1 was never released.
+    static let currentFormat = 2
 
     init(_ layout: Layout, overrides: [Catalog.Override], began: Date) {
         (cluster, self.began, partitions, self.overrides) = (

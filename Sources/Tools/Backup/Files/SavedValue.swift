@@ -1,7 +1,7 @@
 // What a record holds of its key.
 //
 //     value := an object as nodes store it, which begins with its version (1 or more)
-//            | 0, the `RedisValue` of a key whose elements lay in pages (since format 2)
+//            | 0, the `RedisValue` of a key whose elements lay in pages
 
 import CoterieCausality
 import CoterieRedisTypes

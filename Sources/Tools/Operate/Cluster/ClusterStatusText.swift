@@ -149,7 +149,8 @@ struct ClusterStatusText {
     /// Whose background work goes slower than it might, and why.
     private var yielding: [String] {
         statuses.compactMap { status in
-            guard let background = status.background, let since = background.yieldingMilliseconds else { return nil }
+            let background = status.background
+            guard let since = background.yieldingMilliseconds else { return nil }
             let latencies = background.foreground.keys.sorted().compactMap { kind in
                 background.foreground[kind].map { "\(kind) \(milliseconds($0.now)) ms (calm \(milliseconds($0.calm)))" }
             }
