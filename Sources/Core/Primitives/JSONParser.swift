@@ -46,7 +46,8 @@ package protocol JSONBuilder {
     func object(_ members: Members) -> Value
 }
 
-/// Reads one document. As `JSONDecoder` does, it allows a byte order mark, and a comma behind the last element.
+/// Reads one document. As `JSONDecoder` does, it allows a byte order mark, and a comma behind the last element, unless it is
+/// strict.
 @usableFromInline
 package struct JSONParser {
     /// It bounds the stack. An update of the deepest map has some 35 levels.
@@ -54,19 +55,21 @@ package struct JSONParser {
     private static let byteOrderMark = "\u{feff}".utf8
 
     private let bytes: [UInt8]
+    private let isStrict: Bool
     @usableFromInline var place: Int
 
     @usableFromInline
-    init(_ bytes: [UInt8]) {
-        self.bytes = bytes
+    init(_ bytes: [UInt8], isStrict: Bool) throws(JSONFault) {
+        (self.bytes, self.isStrict) = (bytes, isStrict)
         place = bytes.starts(with: Self.byteOrderMark) ? Self.byteOrderMark.count : 0
+        if isStrict, place > 0 { throw .malformed(at: 0, "it begins with a byte order mark") }
     }
 
     /// Nothing but white space may follow the document. O(bytes).
     @inlinable package static func parse<Builder: JSONBuilder>(
-        _ bytes: [UInt8], with builder: Builder
+        _ bytes: [UInt8], with builder: Builder, isStrict: Bool = false
     ) throws(JSONFault) -> Builder.Value {
-        var parser = Self(bytes)
+        var parser = try Self(bytes, isStrict: isStrict)
         var builder = builder
         let value = try parser.value(level: 1, &builder)
         guard parser.sign() == nil else {
@@ -103,7 +106,10 @@ package struct JSONParser {
     }
 
     @usableFromInline mutating func goesOn(until end: Unicode.Scalar, isFirst: Bool) throws(JSONFault) -> Bool {
-        if !isFirst, sign() != end { try expect(",", "a , or the end of the array or object is missing") }
+        if !isFirst, sign() != end {
+            try expect(",", "a , or the end of the array or object is missing")
+            if isStrict, sign() == end { throw .malformed(at: place, "a comma stands behind the last element") }
+        }
         return !take(end)
     }
 

@@ -12,8 +12,8 @@ import NIOCore
 
 extension JSONValue {
     /// Reads UTF-8. Names that Unicode calls equivalent are one name. O(bytes).
-    package init(parsing json: ByteBuffer) throws(JSONFault) {
-        self = try JSONParser.parse(Array(buffer: json), with: JSONValueBuilder())
+    package init(parsing json: ByteBuffer, isStrict: Bool = false) throws(JSONFault) {
+        self = try JSONParser.parse(Array(buffer: json), with: JSONValueBuilder(), isStrict: isStrict)
     }
 }
 

@@ -26,7 +26,8 @@ package struct NodeCertificate: Sendable {
     /// When the first certificate above it in its chain expires; nil before `verified`.
     package private(set) var authorityExpires: Date?
     package let contexts: NodeTLS.Contexts
-    private let chain: [NIOSSLCertificate]
+    /// The node's certificate, then its issuers as far as they are known.
+    private let path: [CertificateFields]
     private let authorities: [NIOSSLCertificate]
 
     static let keyKinds = "RSA, ECDSA (P-256, P-384, P-521) or Ed25519"
@@ -44,18 +45,18 @@ package struct NodeCertificate: Sendable {
             // The callback keeps the library from asking at the terminal.
             try NIOSSLPrivateKey(bytes: Array(files.key.utf8), format: .pem) { (give: ([UInt8]) -> Void) in give([]) }
         }
+        let path = CertificateFields(chain[0]).map { [$0] + $0.issuers(among: authorities + chain.dropFirst()) } ?? []
         do {
             contexts = try NodeTLS.Contexts(chain: chain, key: key, authorities: authorities)
         } catch NIOSSLError.failedToLoadCertificate {
             // The library refuses a kind of key, or a key usage, already here.
-            let path = CertificateFields(chain[0]).map { [$0] + $0.issuers(among: authorities + chain.dropFirst()) }
             let refusal: any Error = NIOSSLError.failedToLoadCertificate
-            throw TLSFailure(ChainDiagnosis(path: path ?? [], trusted: authorities, errors: [refusal]).reason)
+            throw TLSFailure(ChainDiagnosis(path: path, trusted: authorities, errors: [refusal]).reason)
         } catch {
             throw TLSFailure("\(names.key) is not the key of the first certificate in \(names.chain)")
         }
         self.node = node
-        self.chain = chain
+        self.path = path
         self.authorities = authorities
         expires = chain[0].expires
     }
@@ -66,7 +67,6 @@ package struct NodeCertificate: Sendable {
             throw TLSFailure(
                 "\(Files.names.chain) expired at \(expires.ISO8601Format()): coterie credentials renew makes a new one")
         }
-        let path = CertificateFields(chain[0]).map { [$0] + $0.issuers(among: authorities + chain.dropFirst()) } ?? []
         if let errors = contexts.errorsOfTrialHandshake() {
             throw TLSFailure(ChainDiagnosis(path: path, trusted: authorities, errors: errors).reason)
         }

@@ -54,6 +54,15 @@ import Testing
         #expect(read.map { (try? $0.entry.get()) != nil } == [true, false])
     }
 
+    @Test func aServerIsAskedAboutItselfBeforeAndAfterItsScan() async throws {
+        let asked = Mutex(0)
+        _ = try await rows { command, _ in
+            if command == "ROLE" { asked.withLock { $0 += 1 } }
+            return command.hasPrefix("SCAN") ? .array([.word("0"), .array([])]) : nil
+        }
+        #expect(asked.withLock { $0 } == 2)
+    }
+
     @Test(arguments: [
         ("HELLO 2", RedisReply.words("mode", "standalone", "role", "replica"), "is a replica"),
         ("ROLE", .array([.word("slave"), .word("h"), .integer(1), .word("sync"), .integer(-1)]), "is a replica"),

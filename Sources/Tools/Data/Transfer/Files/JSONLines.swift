@@ -10,8 +10,10 @@ enum JSONLines {
     static func line(of record: Record) -> String { JSONValue.object(record).line.printable + "\n" }
 
     static func entry(of line: ByteBuffer, _ shape: RowShape) throws(RowFault) -> Entry {
+        // A document is served as it is, so it must not use what `JSONParser` allows beyond RFC 8259.
+        let isStrict = if case .document = shape { true } else { false }
         let value: JSONValue
-        do { value = try JSONValue(parsing: line) } catch {
+        do { value = try JSONValue(parsing: line, isStrict: isStrict) } catch {
             guard String(validating: line.readableBytesView, as: UTF8.self) != nil else {
                 throw RowFault("the line is not UTF-8; \(InputFile.encodingAdvice)")
             }
@@ -21,29 +23,7 @@ enum JSONLines {
         guard let record = value.members else { throw RowFault("the line is \(value.shown); \(rule)") }
         switch shape {
         case .record(let codec): return try codec.entry(of: record)
-        case .document(let documents):
-            try checkStrictness(of: line)
-            return try documents.entry(line, key: record[documents.keyName])
-        }
-    }
-
-    /// A document is served as it is, so it must not use what `JSONParser` allows beyond RFC 8259.
-    private static func checkStrictness(of json: ByteBuffer) throws(RowFault) {
-        let bytes = json.readableBytesView
-        guard !bytes.starts(with: "\u{FEFF}".utf8) else {
-            throw RowFault("the line is not JSON: it begins with a byte order mark")
-        }
-        var (isInString, isEscaped, isBehindComma) = (false, false, false)
-        for (offset, byte) in bytes.enumerated() {
-            switch Unicode.Scalar(byte) {
-            case _ where isEscaped: isEscaped = false
-            case "\\": isEscaped = true
-            case "\"": (isInString, isBehindComma) = (!isInString, false)
-            case _ where isInString, " ", "\t", "\r": break
-            case "]" where isBehindComma, "}" where isBehindComma:
-                throw RowFault("the line is not JSON at byte \(offset): a comma stands behind the last element")
-            case let sign: isBehindComma = sign == ","
-            }
+        case .document(let documents): return try documents.entry(line, key: record[documents.keyName])
         }
     }
 

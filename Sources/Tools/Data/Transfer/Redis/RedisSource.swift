@@ -20,6 +20,8 @@ struct RedisSource {
     private static let mostDatabases = 1 << 16
 
     private let server: RedisServer
+    /// What `server` said at the start.
+    private let facts: Facts
     /// Ascending; none unless the server is a node of a Redis Cluster.
     private let shards: [Shard]
     /// The servers that together have all keys.
@@ -29,7 +31,12 @@ struct RedisSource {
 
     init(_ server: RedisServer) async throws {
         self.server = server
-        shards = try await RedisConnection.with(server) { try await Self.shards(of: $0, at: server.endpoint) }
+        let first: Facts
+        (first, shards) = try await RedisConnection.with(server) { connection in
+            let facts = try await Facts(connection)
+            return (facts, try await Self.shards(of: connection, facts, at: server.endpoint))
+        }
+        self.facts = first
         let endpoints = shards.isEmpty ? [server.endpoint] : Set(shards.map(\.primary)).sorted { "\($0)" < "\($1)" }
         holders = endpoints.map { endpoint in
             var holder = server
@@ -39,9 +46,10 @@ struct RedisSource {
         var used = Set(server.database.map { [$0] } ?? [])
         for holder in holders {
             try await RedisConnection.with(holder) { [isCluster = !shards.isEmpty] connection in
-                try await Self.checkWhole(connection, isCluster: isCluster)
+                let facts = holder.endpoint == server.endpoint ? first : try await Facts(connection)
+                try await Self.checkWhole(connection, facts, isCluster: isCluster)
                 if server.database == nil {
-                    used.formUnion(try await Self.databases(of: connection, isCluster: isCluster))
+                    used.formUnion(try await Self.databases(of: connection, facts, isCluster: isCluster))
                 }
             }
         }
@@ -56,7 +64,8 @@ struct RedisSource {
                 if database > 0 { try await connection.perform(["SELECT", "\(database)"]) }
                 var scan = RedisScan(connection, database: database)
                 try await body(&scan)
-                try await Self.checkWhole(connection, isCluster: !shards.isEmpty)
+                // Asked anew: a replica may have lost its primary during the scan.
+                try await Self.checkWhole(connection, Facts(connection), isCluster: !shards.isEmpty)
             }
         }
     }
@@ -65,7 +74,7 @@ struct RedisSource {
     func checkUnchanged() async throws {
         guard !shards.isEmpty else { return }
         try await RedisConnection.with(server) { connection in
-            guard try await Self.shards(of: connection, at: server.endpoint) != shards else { return }
+            guard try await Self.shards(of: connection, facts, at: server.endpoint) != shards else { return }
             throw CommandFailure(
                 .failed,
                 "the cluster of \(connection.name) has moved slots meanwhile, so keys may be missing: run it again")
@@ -74,8 +83,9 @@ struct RedisSource {
 
     // MARK: Servers
 
-    private static func shards(of connection: RedisConnection, at endpoint: Endpoint) async throws -> [Shard] {
-        let facts = try await Facts(connection)
+    private static func shards(of connection: RedisConnection, _ facts: Facts, at endpoint: Endpoint) async throws
+        -> [Shard]
+    {
         if facts.mode == "standalone" { return [] }
         let reply = try await connection.ask("CLUSTER", "SLOTS")
         guard let ranges = reply.elements else {
@@ -105,8 +115,7 @@ struct RedisSource {
     }
 
     /// Fails for a replica that is not synchronised, and for a primary whose keys are moving.
-    private static func checkWhole(_ connection: RedisConnection, isCluster: Bool) async throws {
-        let facts = try await Facts(connection)
+    private static func checkWhole(_ connection: RedisConnection, _ facts: Facts, isCluster: Bool) async throws {
         guard !facts.isReplica || facts.isSynchronised else {
             throw CommandFailure(
                 .failed,
@@ -123,8 +132,10 @@ struct RedisSource {
     // MARK: Databases
 
     /// Those that have keys. Each is looked into, because `INFO` may leave some out.
-    private static func databases(of connection: RedisConnection, isCluster: Bool) async throws -> Set<Int> {
-        let listed = try await Facts(connection).info.keys.compactMap {
+    private static func databases(of connection: RedisConnection, _ facts: Facts, isCluster: Bool) async throws -> Set<
+        Int
+    > {
+        let listed = facts.info.keys.compactMap {
             $0.wholeMatch(of: /db(\d+)/).flatMap { Int($0.1) }
         }
         var used = Set(listed)
