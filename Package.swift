@@ -68,7 +68,9 @@ func module(
         path: "Sources/\(folder)",
         exclude: exclude,
         resources: files.isEmpty ? nil : files.map { .embedInCode($0) },
-        swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : []))
+        // An embedded file is an array literal. The optimiser takes half a minute for those, and they are read once.
+        swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : [])
+            + (files.isEmpty ? [] : [.unsafeFlags(["-Onone"])]))
 }
 
 /// The tests of a module, in the folder under `Tests` that mirrors the module's.
