@@ -33,12 +33,12 @@ enum Rules {
         "OrderedCollections", "HashTreeCollections", "HeapModule", "Histogram",
     ]
 
-    /// What single modules may import beyond that, and why.
+    /// What single modules may import beyond that, by their folders, and why.
     private static let allowances: [String: Set<String>] = [
         // A `Disk` is shared between the engine and whoever performs its work, so the simulated one has a mutex.
-        "CoterieSimulation": ["Synchronization"],
+        "Lab/Simulation": ["Synchronization"],
         // Generated messages hold their bytes as `Data`.
-        "CoterieProtobuf": ["SwiftProtobuf", "FoundationEssentials", "Foundation"],
+        "Core/Protobuf": ["SwiftProtobuf", "FoundationEssentials", "Foundation"],
     ]
 
     private static let instead: [String: String] = [
@@ -70,7 +70,7 @@ enum Rules {
     /// Breaches of purity in a file of a pure module.
     static func impurities(in file: SourceFile) -> [Breach] {
         var found: [Breach] = []
-        let folder = file.path.split(separator: "/").dropFirst().first.map(String.init) ?? ""
+        let folder = file.path.split(separator: "/").dropFirst().prefix(2).joined(separator: "/")
         let allowed = harmless.union(allowances[folder] ?? [])
         for (module, line) in file.imports where !module.hasPrefix("Coterie") && !allowed.contains(module) {
             let advice = instead[module].map { "; use \($0)" } ?? ""
