@@ -38,7 +38,7 @@ package struct RequestFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Fail unless the bucket type has this many replicas.", valueName: "count"))
     package var n: Int?
 
-    @Option(name: .long, help: ArgumentHelp("Distinct machines that must take part.", valueName: "count"))
+    @Option(name: .long, help: ArgumentHelp("Distinct nodes that must take part.", valueName: "count"))
     var nodeConfirms: Int?
 
     @Option(

@@ -30,12 +30,22 @@ struct ExportCommand: AsyncParsableCommand {
             let source = try await TransferBucket(bucket, type: flags.type, flags, session)
             let progress = TransferProgress()
             let exporter = Exporter(source: source, format: format ?? FileFormat(of: file), progress: progress)
-            var output = try ExportFile(file)
-            defer { output.discard() }
-            do {
+            let export: @Sendable () async throws -> Void = { [file] in
+                var output = try ExportFile(file)
+                defer { output.discard() }
                 try await progress.watch(isShown: file != "-" || !Output.standard.isTerminal) {
                     try await exporter.run(into: output)
+                    // A cancelled listing must not pass for a complete one.
+                    try Task.checkCancellation()
                     try output.finish()
+                }
+            }
+            do {
+                // A signal must first remove the partial file. A write to a pipe can block, so there it ends the process.
+                if ExportFile.isReplaced(file) {
+                    try await SignalWatch().interrupting(export)
+                } else {
+                    try await export()
                 }
             } catch is ExportFile.ReaderGone {
                 return

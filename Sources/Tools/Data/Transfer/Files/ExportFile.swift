@@ -25,6 +25,9 @@ struct ExportFile {
         self.stream = stream
     }
 
+    /// Whether the rows go to a partial file first.
+    static func isReplaced(_ argument: String) -> Bool { argument != "-" && file(behind: argument) != nil }
+
     /// The regular or absent file to which a path leads. A symbolic link stays, and its target is replaced.
     private static func file(behind path: String) -> String? {
         var path = path
