@@ -45,9 +45,6 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     /// A copy of bytes that are known to be one.
     package init(copying bytes: UnsafeRawBufferPointer) { self.bytes = ByteBuffer(copying: bytes) }
 
-    /// Whether `key` has no bytes: two ends of components follow each other. O(1).
-    package var hasEmptyName: Bool { bytes.getInteger(at: bytes.writerIndex - 4, as: UInt32.self) == 0x0001_0001 }
-
     /// Whether `init(encoded:)` takes these bytes.
     package static func isOne(_ bytes: UnsafeRawBufferPointer) -> Bool { componentEnds(in: bytes) != nil }
 

@@ -63,11 +63,6 @@ private final class NativePermit: ClientPermit, @unchecked Sendable {
         case .layoutReply where isFormerOrFutureMember && network.reachesMembers:
             // A former member's certificate is still valid. Only a node that is cut off has to believe a member that it does not know.
             return false
-        case .request(let request) where request.request.key.hasEmptyName && createsPlainKey(request.request):
-            let failure = Failure(.badRequest, "the key has 0 bytes; only Redis' keys may be empty")
-            let refusal = gateway.session.denial(of: Action(message)) ?? failure
-            answer(.response(Response(id: request.id, reply: gateway.reply(refusal))))
-            return false
         default: break
         }
         guard let denial = gateway.session.denial(of: Action(message)) else { return true }
@@ -77,14 +72,6 @@ private final class NativePermit: ClientPermit, @unchecked Sendable {
             network.refuse(client, Refusal(.unauthenticated, denial.message))
         }
         return false
-    }
-
-    /// Outside of Redis' databases. Reads and deletes pass, so that a key that was stored earlier can still be reached.
-    private func createsPlainKey(_ request: ClientRequest) -> Bool {
-        switch request.operation {
-        case .get, .delete: false
-        case .put, .update: gateway.layout.bucketType(of: request.key)?.kind != .redis
-        }
     }
 
     private var isFormerOrFutureMember: Bool { member.map { gateway.layout.member(named: $0) == nil } == true }
