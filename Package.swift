@@ -58,7 +58,8 @@ let lua: [LinkerSetting] = ["lua5.1-cjson", "lua5.1-bitop", "lua5.1"].flatMap {
 
 /// A library target of ours. `uses` are our own modules, without the prefix.
 func module(
-    _ name: String, at folder: String, uses: [String] = [], _ external: [Target.Dependency] = [], exclude: [String] = []
+    _ name: String, at folder: String, uses: [String] = [], _ external: [Target.Dependency] = [],
+    exclude: [String] = [], embedding files: [String] = []
 ) -> Target {
     .target(
         name: "Coterie\(name)",
@@ -66,7 +67,10 @@ func module(
             + external,
         path: "Sources/\(folder)",
         exclude: exclude,
-        swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : []))
+        resources: files.isEmpty ? nil : files.map { .embedInCode($0) },
+        // An embedded file is an array literal. The optimiser takes half a minute for those, and they are read once.
+        swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : [])
+            + (files.isEmpty ? [] : [.unsafeFlags(["-Onone"])]))
 }
 
 /// The tests of a module, in the folder under `Tests` that mirrors the module's.
@@ -107,8 +111,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.0"),
-        .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
-        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
@@ -222,13 +224,26 @@ let package = Package(
             "Scripting", at: "Redis/Scripting", uses: ["Primitives", "RedisCommands", "C_CCoterieLua"],
             [nioCore, crypto]),
         module(
-            "API", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
+            "API", at: "Protocols/API",
+            uses: [
+                "Primitives", "Protobuf", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire",
+                "Latency",
+                "Transport", "Access",
+            ],
             [nioCore]),
+        module(
+            "Web", at: "Protocols/Web",
+            embedding: [
+                "feed.js", "Cart/cart.html", "Cart/cart.css", "Cart/cart.js", "Cart/carts.js",
+                "Dashboard/dashboard.html", "Dashboard/dashboard.css", "Dashboard/elements.js", "Dashboard/requests.js",
+                "Dashboard/cluster.js", "Dashboard/ring.js", "Dashboard/overview.js", "Dashboard/nodes.js",
+                "Dashboard/key.js", "Dashboard/changes.js", "Dashboard/faults.js", "Dashboard/main.js",
+            ]),
         module(
             "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Access", "Gateway",
-                "API", "Protobuf", "RedisTypes", "RedisCommands",
+                "API", "Web", "RedisTypes", "RedisCommands",
             ],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -251,17 +266,17 @@ let package = Package(
             ],
             [nioCore, nioPosix, logging, deque]),
         module(
+            "Config", at: "Runtime/Config", uses: ["Primitives", "Types", "RedisTypes", "Ring"],
+            [.product(name: "Yams", package: "Yams")]),
+        module(
             "Server", at: "Runtime/Server",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "NodeMachine", "Latency",
                 "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "Scripting",
-                "C_CCoterieSystem",
+                "Config", "C_CCoterieSystem",
             ],
-            [
-                nioCore, nioPosix, logging, tracing, deque,
-                .product(name: "Yams", package: "Yams"),
-            ]),
+            [nioCore, nioPosix, logging, tracing, deque]),
         module(
             "Client", at: "Client/Client",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport"],
@@ -284,29 +299,27 @@ let package = Package(
         // The command line, by audience.
         module(
             "CommandSupport", at: "Tools/Support",
-            uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "HTTP", "Server"],
+            uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "API", "Config"],
             [nioCore, nioPosix, http1, argumentParser, .product(name: "NIOTLS", package: "swift-nio")]),
         module(
             "DataCommands", at: "Tools/Data",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
-                "API", "FileDisk", "Server", "Client", "CommandSupport",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport",
+                "API", "FileDisk", "Config", "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser]),
         module(
             "Backup", at: "Tools/Backup",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "FileDisk",
-                "Transport", "Access",
-                "HTTP", "Server",
-                "Client", "CommandSupport",
+                "Transport", "Access", "API", "Config", "Client", "CommandSupport",
             ], [nioCore, http1, crypto]),
         module(
             "OperatingCommands", at: "Tools/Operate",
             uses: [
                 "Backup",
                 "Primitives", "Types", "RedisTypes", "Ring", "Wire", "Latency", "FileDisk", "Transport", "Credentials",
-                "Access", "HTTP", "Server",
+                "Access", "API", "Config", "Server",
                 "Client",
                 "CommandSupport",
                 "DataCommands", "C_CCoterieSystem",
@@ -320,8 +333,6 @@ let package = Package(
             ],
             [
                 nioCore, nioPosix, http1, deque, argumentParser, histogram, .product(name: "Yams", package: "Yams"),
-                .product(name: "Subprocess", package: "swift-subprocess"),
-                .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
             ]),
         module(
             "CommandLine", at: "Tools/CommandLine",
@@ -448,6 +459,10 @@ let package = Package(
             [nioCore, logging, embedded],
             resources: [.copy("Transcripts")]),
         tests(
+            "API", at: "Protocols/API", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Wire", "API"],
+            [nioCore]),
+        tests("Web", at: "Protocols/Web", uses: ["Web", "TestSupport"]),
+        tests(
             "HTTP", at: "Protocols/HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Latency", "Transport",
@@ -466,11 +481,12 @@ let package = Package(
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
                 .product(name: "MetricsTestKit", package: "swift-metrics"),
             ]),
+        tests("Config", at: "Runtime/Config", uses: ["Primitives", "Ring", "Config", "TestSupport"]),
         tests(
             "Server", at: "Runtime/Server",
             uses: [
                 "Primitives", "Ring", "Wire", "Storage", "NodeMachine", "Transport", "HTTP", "Server",
-                "C_CCoterieSystem",
+                "TestSupport", "C_CCoterieSystem",
             ],
             [nioCore, nioPosix, logging, embedded]),
         tests(
@@ -498,7 +514,7 @@ let package = Package(
         tests(
             "Backup", at: "Tools/Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "API", "Config",
                 "CommandSupport",
                 "Backup",
             ],

@@ -33,12 +33,12 @@ enum Rules {
         "OrderedCollections", "HashTreeCollections", "HeapModule", "Histogram",
     ]
 
-    /// What single modules may import beyond that, and why.
+    /// What single modules may import beyond that, by their folders, and why.
     private static let allowances: [String: Set<String>] = [
         // A `Disk` is shared between the engine and whoever performs its work, so the simulated one has a mutex.
-        "Sources/Lab/Simulation": ["Synchronization"],
+        "Lab/Simulation": ["Synchronization"],
         // Generated messages hold their bytes as `Data`.
-        "Sources/Core/Protobuf": ["SwiftProtobuf", "FoundationEssentials", "Foundation"],
+        "Core/Protobuf": ["SwiftProtobuf", "FoundationEssentials", "Foundation"],
     ]
 
     private static let instead: [String: String] = [
@@ -70,7 +70,7 @@ enum Rules {
     /// Breaches of purity in a file of a pure module.
     static func impurities(in file: SourceFile) -> [Breach] {
         var found: [Breach] = []
-        let folder = file.path.split(separator: "/").prefix(3).joined(separator: "/")
+        let folder = file.path.split(separator: "/").dropFirst().prefix(2).joined(separator: "/")
         let allowed = harmless.union(allowances[folder] ?? [])
         for (module, line) in file.imports where !module.hasPrefix("Coterie") && !allowed.contains(module) {
             let advice = instead[module].map { "; use \($0)" } ?? ""
@@ -126,6 +126,11 @@ enum Rules {
         ]
         for (from, targets) in never {
             for to in targets where manifest.arrows[from]?.contains(to) == true { found.append("\(from) -> \(to)") }
+        }
+        // Tools that only talk to a cluster link neither a node nor its listeners, also not through another module.
+        for from in ["CommandSupport", "DataCommands", "Backup"].map({ "Coterie\($0)" }) {
+            let linked = manifest.allDependencies(of: from)
+            found += (nodeModules + ["CoterieServer", "CoterieHTTP"]).filter(linked.contains).map { "\(from) -> \($0)" }
         }
         // Neither the client, with all that it uses, nor one of the node's machines knows Redis' semantics.
         let client = ["Client", "ClientMachine", "Transport", "Wire", "Types"].map { "Coterie\($0)" }

@@ -1,8 +1,8 @@
 // Incremental backups, and damage to a backup's files.
 
+import CoterieAPI
 import CoterieCommandSupport
-import CoterieHTTP
-import CoterieServer
+import CoterieConfig
 import Foundation
 import Testing
 
@@ -65,6 +65,13 @@ import Testing
         try lines.filter { !$0.hasSuffix(records) }.joined(separator: "\r\n").write(
             toFile: folder["a/SHA256SUMS"], atomically: true, encoding: .utf8)
         #expect(refusal(of: "b") == "a/SHA256SUMS is damaged: it does not list every file of the backup")
+    }
+
+    @Test(arguments: [(1, "make a new backup"), (3, "use a newer coterie")])
+    func anotherFormatIsRefusedWithWhatToDo(_ format: Int, _ step: String) {
+        let json = Data(#"{"manifest":{"format":\#(format)}}"#.utf8)
+        let failure = #expect(throws: CommandFailure.self) { _ = try BackupDirectory.decode(json, at: "m") }
+        #expect(failure?.message == "m has the format \(format), and this program reads format 2: \(step)")
     }
 
     @Test func anotherBackupInTheBasesPlaceIsRefused() async throws {

@@ -1,5 +1,7 @@
 // What a route gives back: status, headers and body as values, before any server sees them.
 
+import CoterieAPI
+import CoterieWeb
 import HTTPTypes
 import NIOCore
 import Synchronization
@@ -38,13 +40,16 @@ struct Answer: Sendable {
         self.init(status, body: ByteBuffer(string: text), contentType: contentType)
     }
 
-    /// JSON with its keys sorted, so that equal answers have equal bytes; one line, ended by a line feed.
+    /// A browser asks for it again each time, so an upgrade shows at once.
+    init(page: WebPage) {
+        self.init(.ok, text: page.html, contentType: "text/html; charset=utf-8")
+        headers[.contentSecurityPolicy] = page.policy
+        headers[.cacheControl] = "no-cache"
+    }
+
+    /// One line of JSON, ended by a line feed.
     init(_ status: HTTPResponse.Status, json: some Encodable, contentType: String = "application/json") {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        encoder.nonConformingFloatEncodingStrategy = .convertToString(
-            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
-        guard let bytes = try? encoder.encode(json) else {
+        guard let bytes = try? JSONWriter.data(of: json) else {
             self.init(.internalServerError, text: "this node could not write its answer as JSON\n")
             return
         }

@@ -98,6 +98,7 @@ package struct LocalCluster: Sendable {
 
     /// Starts a node's process; it is not yet ready. Fails where it runs already, or one of its ports is taken.
     package func start(_ member: Member) throws -> ProcessIdentity {
+        do throws(SettingsError) { try NodeSettings.check(file) } catch { throw CommandFailure(error) }
         try directory.makeDirectories(file)
         let lock = try directory.lockStart(of: member.name)
         defer { withExtendedLifetime(lock) {} }
@@ -110,10 +111,10 @@ package struct LocalCluster: Sendable {
                 directory.data(member.name), "--riak-port", "\(Self.riakPort(beside: member.peer))", "--resp-port",
                 "\(Self.respPort(beside: member.peer))", "--http-cart-page",
             ] + (mayMove ? [MovingOptions.flag] : []),
-            environment: Self.withoutSettings, log: directory.log(member.name))
+            environment: Self.withoutSettings)
         let pid: Int32
         do {
-            pid = try spawn.start()
+            pid = try spawn.start(log: directory.log(member.name))
         } catch {
             throw CommandFailure(.failed, "\(member.name): \(error)")
         }

@@ -2,8 +2,8 @@
 // whole one, nor replaces one. Only its owner may read it, as with a node's data.
 
 import CoterieCommandSupport
+import CoterieConfig
 import CoterieFileDisk
-import CoterieServer
 import Foundation
 
 struct ExportFile {
@@ -24,6 +24,9 @@ struct ExportFile {
         guard descriptor >= 0, let stream = fdopen(descriptor, "w") else { throw Self.failure(.cannotCreate, path) }
         self.stream = stream
     }
+
+    /// Whether the rows go to a partial file first.
+    static func isReplaced(_ argument: String) -> Bool { argument != "-" && file(behind: argument) != nil }
 
     /// The regular or absent file to which a path leads. A symbolic link stays, and its target is replaced.
     private static func file(behind path: String) -> String? {
