@@ -12,9 +12,8 @@ extension RedisUnion: OutageFolding {
         entry.kind == RedisEntry.sketchFoldingKind ? DistinctCount.exclusion(in: entry.behind(head: 2)) : nil
     }
 
-    /// Only the Redis listener reads these keys.
-    package static func shown(_ entry: Sibling) -> ByteBuffer? { entry.payload }
-    package static func shown(_ object: CausalObject) -> CausalObject { object }
+    /// Readers of this type ask `isThere`.
+    package static func isBookkeeping(_ entry: Sibling) -> Bool { false }
 
     package static func fold(_ object: CausalObject, during outage: Outage) throws(TypeFault) -> TypeChange? {
         try foldSketch(of: object) { (sketch) throws(TypeFault) in try DistinctCount.fold(sketch, during: outage) }

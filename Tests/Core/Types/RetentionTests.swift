@@ -91,14 +91,11 @@ import Testing
         #expect(try a.value == 1_010)
     }
 
-    /// Released clients know the kinds 1 to 7.
-    @Test mutating func clientsGetNoDates() throws {
+    @Test mutating func aDateAloneIsNoCounterToClients() throws {
         for number in 1 ... 10 as ClosedRange<UInt64> { try a.perform(.add(1), as: number, in: 0) }
-        for time in [0, 24 * Self.hour] {
-            try fold(at: time)
-            let shown = ReplicatedCounter.shown(a.object)
-            #expect(shown.siblings.count == a.object.siblings.count - 1)
-            #expect(shown.siblings.allSatisfy { Array($0.payload.readableBytesView)[1] <= 7 })
-        }
+        try fold(at: 0)
+        let dates = a.object.keeping(a.object.siblings.filter(ReplicatedCounter.isBookkeeping))
+        #expect(ReplicatedCounter.shown(a.object) == a.object)
+        #expect(dates.siblings.count == 1 && ReplicatedCounter.shown(dates).isTombstone)
     }
 }

@@ -99,20 +99,15 @@ private func pfcount(_ object: CausalObject, at time: Int64 = 0) throws -> UInt6
         #expect(try a.value == 1 && a.object.siblings.count == 2)
     }
 
-    /// Released clients read a payload as version 1 and a number, and refuse anything else.
-    @Test func clientsGetAFoldAsAnOffer() throws {
+    @Test func onlyAClosingIsBookkeeping() throws {
         var (a, map) = (Keeper(1, ReplicatedMaximum.self), Keeper(1, ReplicatedMap.self))
         for number in [9, 8, 7, 6] as [Int64] {
             try a.perform(number)
             try map.perform(.update("m", ReplicatedMaximum.self, number))
         }
-        #expect(try a.foldOneStep())
-        #expect(ReplicatedMaximum.shown(a.object).siblings.count == 4, "the closing is left out")
-        #expect(try a.fold() && map.fold())
-        #expect(ReplicatedMaximum.shown(a.object).siblings.map { Array(buffer: $0.payload) } == [[1, 12], [1, 18]])
-        let path: [UInt8] = [1, 1, 1] + "m".utf8 + [3] + "max".utf8
-        #expect(
-            ReplicatedMap.shown(map.object).siblings.map { Array(buffer: $0.payload) }
-                == [path + [1, 12], path + [1, 18]])
+        #expect(try a.foldOneStep() && map.foldOneStep())
+        #expect(a.object.siblings.map(ReplicatedMaximum.isBookkeeping) == [false, false, false, false, true])
+        #expect(map.object.siblings.map(ReplicatedMap.isBookkeeping) == [false, false, false, false, true])
+        #expect(try a.fold() && !a.object.siblings.contains(where: ReplicatedMaximum.isBookkeeping))
     }
 }

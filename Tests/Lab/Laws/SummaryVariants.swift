@@ -24,7 +24,7 @@ extension Variant {
     static var folds: Bool { true }
     static var bookkeepingKinds: UInt8 { Base.bookkeepingKinds }
     static func exclusion(in entry: Sibling) -> Exclusion? { Base.exclusion(in: entry) }
-    static func shown(_ entry: Sibling) -> ByteBuffer? { Base.shown(entry) }
+    static func isBookkeeping(_ entry: Sibling) -> Bool { Base.isBookkeeping(entry) }
 
     static func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool {
         Base.seesFolds(observed, of: object)

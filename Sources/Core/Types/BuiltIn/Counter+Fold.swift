@@ -69,8 +69,8 @@ extension ReplicatedCounter: OutageFolding {
         return exclusion
     }
 
-    package static func shown(_ entry: Sibling) -> ByteBuffer? {
-        entry.kind.map { CounterEntry.exclusionKind ... 10 ~= $0 } == true ? nil : entry.payload
+    package static func isBookkeeping(_ entry: Sibling) -> Bool {
+        entry.kind.map { CounterEntry.exclusionKind ... 10 ~= $0 } == true
     }
 
     /// Additions without a name, and the minter's folds and closings.

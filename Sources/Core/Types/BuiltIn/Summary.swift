@@ -189,11 +189,7 @@ extension SummaryType {
         return exclusion
     }
 
-    /// Clients get a fold as an offer.
-    package static func shown(_ entry: Sibling) -> ByteBuffer? {
-        guard let decoded = bookkeeping(entry) else { return entry.payload }
-        return decoded.part?.canonicalBytes()
-    }
+    package static func isBookkeeping(_ entry: Sibling) -> Bool { bookkeeping(entry).map { $0.part == nil } ?? false }
 
     package static func fold(_ object: CausalObject, during outage: Outage) throws(TypeFault) -> TypeChange? {
         try foldBehindExclusion(object, outage) { SummaryEntry<Part>.exclusion($0).encoded() }

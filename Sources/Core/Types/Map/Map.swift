@@ -133,14 +133,8 @@ extension MapOf: OutageFolding {
         bookkeeping(entry).flatMap { $0.type.exclusion(in: entry.behind(head: $0.head)) }
     }
 
-    package static func shown(_ entry: Sibling) -> ByteBuffer? {
-        guard let (type, head) = bookkeeping(entry) else { return entry.payload }
-        let own = entry.behind(head: head)
-        guard let shown = type.shown(own) else { return nil }
-        if shown == own.payload { return entry.payload }
-        var payload = ByteBuffer(bytes: entry.payload.readableBytesView.prefix(head))
-        payload.writeImmutableBuffer(shown)
-        return payload
+    package static func isBookkeeping(_ entry: Sibling) -> Bool {
+        bookkeeping(entry).map { $0.type.isBookkeeping(entry.behind(head: $0.head)) } ?? false
     }
 
     package static func fold(_ object: CausalObject, during outage: Outage) throws(TypeFault) -> TypeChange? {

@@ -69,29 +69,23 @@ extension Exclusion {
 
 /// A type that goes on folding while owners are away.
 package protocol OutageFolding: ReplicatedType {
-    /// The label kinds that find every exclusion, and every entry that `shown` changes.
+    /// The label kinds that find every exclusion.
     static var bookkeepingKinds: UInt8 { get }
 
     /// Nil of other entries.
     static func exclusion(in entry: Sibling) -> Exclusion?
 
-    /// The payload that clients get; nil of an entry that only owners need. Clients compute values from payloads, and the released
-    /// ones refuse the kinds that they do not know.
-    static func shown(_ entry: Sibling) -> ByteBuffer?
-
-    /// The object as clients get it, with the same value. **It must never be stored.**
-    static func shown(_ object: CausalObject) -> CausalObject
+    /// Whether only owners need the entry.
+    static func isBookkeeping(_ entry: Sibling) -> Bool
 
     /// As `ReplicatedType.fold`.
     static func fold(_ object: CausalObject, during outage: Outage) throws(TypeFault) -> TypeChange?
 }
 
 extension OutageFolding {
+    /// The object as clients get it. They take a key with any entry for present, so bookkeeping alone is left out.
     package static func shown(_ object: CausalObject) -> CausalObject {
-        let differs = object.siblings.anySatisfy(kinds: bookkeepingKinds, by: Self.self) { shown($0) != $0.payload }
-        guard differs else { return object }
-        return object.keeping(
-            object.siblings.compactMap { entry in shown(entry).map { Sibling(dot: entry.dot, payload: $0) } })
+        object.siblings.anySatisfy { !isBookkeeping($0) } ? object : object.keeping([])
     }
 
     static func hasExclusion(_ object: CausalObject, where fits: (Exclusion) -> Bool = { _ in true }) -> Bool {
