@@ -291,7 +291,6 @@ extension RequestOptions {
         out.field(13, varint: head ? 1 : 0)
         if let floor { out.present(14, vector: floor) }
         if let projection { out.present(15) { projection.encode(into: &$0) } }
-        out.field(18, varint: returnsPrevious ? 1 : 0)
         out.field(19, varint: decidesWrite ? 1 : 0)
         if let procedure {
             out.present(20, bytes: procedure.body)
@@ -321,7 +320,6 @@ extension RequestOptions {
             case 15: projection = try reader.message(Projection.init(decoding:))
             case 16: ordered = OrderedMode(number: try reader.varint())
             case 17: operationID = try OperationID(decoding: reader.message())
-            case 18: returnsPrevious = try reader.bool()
             case 19: decidesWrite = try reader.bool()
             case 20: procedure = Procedure(try reader.slice(), rights: procedure?.rights)
             case 21:

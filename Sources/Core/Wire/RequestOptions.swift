@@ -77,8 +77,6 @@ public struct RequestOptions: Hashable, Sendable {
     public var returnBody = false
     /// Whether a read's answer leaves the values out.
     public var head = false
-    /// With `returnBody`: the answer brings the object as it was before the write.
-    package var returnsPrevious = false
     /// A command that writes may end on this read's answer, so the read is ordered like that command.
     package var decidesWrite = false
     /// A floor: each of its entries must be met by what answers a read.

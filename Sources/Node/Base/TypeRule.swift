@@ -122,12 +122,6 @@ package enum TypeRule: Sendable {
             })
     }
 
-    /// What a reply with `returnsPrevious` shows of the object over which a write was minted at `now`. See `Projecting.entries`.
-    package func previous(_ object: CausalObject, foundBy operation: Operation, at now: WallTime) -> CausalObject {
-        guard case .typed(let type) = self, case .update(let bytes, _, _) = operation else { return object }
-        return type.projecting?.entries(foundBy: bytes, in: object, at: now) ?? object
-    }
-
     /// See `Projecting.merge`.
     package func merge(_ part: CausalObject, _ other: CausalObject, _ projection: Projection) -> CausalObject? {
         guard case .typed(let type) = self else { return nil }

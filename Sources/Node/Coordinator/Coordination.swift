@@ -185,8 +185,6 @@ struct WritePreparation {
     var answered = VersionVector()
     /// The owners that have not taken an ordered command, when it came to this node's turn.
     var passedOver: [MemberNumber] = []
-    /// The object before the write, if the answer is to bring that.
-    var previous: Coordination.Found?
 }
 
 /// What another owner was asked for, so that an update can be performed here.

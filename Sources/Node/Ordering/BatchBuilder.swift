@@ -66,8 +66,7 @@ struct BatchBuilder {
             copies.keep(change, at: place)
             if let remembering { copies.keep(memo, at: remembering.place) }
             position = reply.receipt.position ?? position
-            guard request.options.returnsPrevious else { return .answered(reply, object: copies[place]) }
-            return .answered(reply, object: command.rule.previous(before, foundBy: request.operation, at: now.wall))
+            return .answered(reply, object: copies[place])
         } catch {
             // These refusals are not remembered, so they must not pass for the command's answer. A holder that is one round behind
             // may still run an id that is too old here.

@@ -113,23 +113,6 @@ extension RedisUnion: Projecting {
         return notes.isEmpty ? part : object.keeping((kept + notes).sorted { $0.dot < $1.dot })
     }
 
-    /// Without what has expired. A guarded operation finds only the fields and members that it names, and a pop those that it draws.
-    package static func entries(foundBy operation: ByteBuffer, in object: CausalObject, at now: WallTime)
-        -> CausalObject
-    {
-        guard isThere(object, at: now), let decoded = try? RedisOperation(decoding: operation, as: "an operation")
-        else { return object.keeping([]) }
-        let (operation, live) = (decoded.drawing(from: object, at: now), withoutExpiredAdditions(object, at: now))
-        guard case .guarded(_, let inner) = operation, let named = inner.selection.names else { return live }
-        let names = NameTable(named)
-        let found = live.keeping(
-            projection(of: live, named: names).siblings.filter { entry in
-                entry.payload.withUnsafeReadableBytes { family(in: $0, unlessIn: names) } == nil
-            })
-        if case .take = inner { return omittingValues(of: found) }
-        return found
-    }
-
     /// A merge decides on each dot by itself, so it is right about all that both would show. An entry that stands for its family may go
     /// only because the other has left it out; one that stays is there. And where a tally has gone on that one side has seen taken, that side has
     /// left the note out.

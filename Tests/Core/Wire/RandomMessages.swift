@@ -126,7 +126,7 @@ struct RandomMessages {
         options.projection = projection()
         options.ordered = maybe { $0.generator.pick(OrderedMode.allCases) ?? .all }
         options.operationID = maybe { OperationID(client: $0.number(), number: $0.number(), round: $0.number()) }
-        (options.returnsPrevious, options.decidesWrite) = (flag(), flag())
+        options.decidesWrite = flag()
         return options
     }
 

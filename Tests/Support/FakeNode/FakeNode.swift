@@ -324,7 +324,6 @@ extension FakeNode {
         }
         if let reply = run(procedureOf: request, type, receipt, &state) { return reply }
         var object = state.objects[request.key] ?? CausalObject()
-        var previous: CausalObject?
         switch request.operation {
         case .get:
             let answer: Responder.Answer = object.siblings.isEmpty ? .notFound : .value
@@ -338,11 +337,7 @@ extension FakeNode {
                 return failed(.tooManySiblings, "the key has \(limits.maxSiblings) siblings; resolve them first")
             }
         case .update(let operation, let context, let id):
-            let (isOrdered, replicated) = (isOrdered(operation, request.options, type), try? types[type.kind.rawValue])
-            if request.options.returnsPrevious {
-                let now = WallTime(milliseconds: state.clock)
-                previous = replicated?.projecting?.entries(foundBy: operation, in: object, at: now) ?? object
-            }
+            let isOrdered = isOrdered(operation, request.options, type)
             if isOrdered { (state.position, receipt.position) = (state.position + 1, state.position + 1) }
             let id = id ?? request.options.operationID
             switch update(&object, type, operation, context, id, isOrdered: isOrdered, &state) {
@@ -357,7 +352,7 @@ extension FakeNode {
             Self.write(nil, context: context ?? object.context, to: &object, &state)
         }
         state.objects[request.key] = object
-        let shown = request.options.returnBody ? previous ?? object : nil
+        let shown = request.options.returnBody ? object : nil
         return ClientReply(result: .stored(context: object.context, object: shown), receipt: receipt)
     }
 

@@ -10,8 +10,9 @@
 
 /// One version of the cluster's layout, as it is stored, gossiped and given to clients.
 ///
-/// Readers skip fields they do not know, and refuse a `format` above the one they read: what changes who owns or serves
-/// a slot (successors, a separate order of preference) raises the format, so that no old node acts on half of it.
+/// Released clients read it, so it grows only by new fields. They skip a field that they do not know, and then at worst route
+/// badly. They refuse a `format` above 4, and an unknown value of a field that they know (a standing, a kind, a quorum, `ordered`).
+/// Nodes must not act on half a layout: a field that binds them raises `Hello.oldestOfMembers` and the data directory's format.
 /// Writers write fields in the order of their numbers and leave out defaults, so that equal layouts have equal bytes.
 ///
 /// The codec is generated from this file (`make protobuf`). Unsigned numbers are declared with 64 bits, because a

@@ -16,10 +16,6 @@ package protocol Projecting: Sendable {
     /// Nil where that depends on what they leave out.
     static func merge(_ part: CausalObject, _ other: CausalObject, onto names: [ByteBuffer]) -> CausalObject?
 
-    /// What an encoded operation found of the object when it was minted at `now`: enough for its client to compute the answer. It must
-    /// never be stored.
-    static func entries(foundBy operation: ByteBuffer, in object: CausalObject, at now: WallTime) -> CausalObject
-
     /// The object for a reader that needs no values. Apply it once only, and never store the result.
     static func omittingValues(of object: CausalObject) -> CausalObject
 }

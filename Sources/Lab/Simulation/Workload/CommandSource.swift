@@ -73,9 +73,7 @@ struct CommandSource {
         case .failed(let failure): return failure.unmet == nil ? nil : .unmet
         case .stored(_, nil): return .done()
         case .object(let object): return .done(before: see(object, key: drawn.key))
-        case .stored(_, let object?):
-            let shown = see(object, key: drawn.key)
-            return drawn.request.options.returnsPrevious ? .done(before: shown) : .done(after: shown)
+        case .stored(_, let object?): return .done(after: see(object, key: drawn.key))
         }
     }
 
@@ -102,7 +100,6 @@ struct CommandSource {
             request.options.operationID = nextID()
         } else if draws.chance(workload.returnBody, in: 1000) {
             request.options.returnBody = true
-            request.options.returnsPrevious = keys[key].shape.isRedis && draws.chance(1, in: 2)
         }
         return Drawn(key: key, command: command, request: request)
     }

@@ -88,7 +88,6 @@ final class OwnerWrites: NodePart {
     /// The whole object is needed for a merge, for an answer that shows it, and for a hint.
     private func doesWithExcerpt(_ coordination: Coordination) -> Bool {
         coordination.preparation.found == nil && !coordination.plan.options.returnBody
-            && !coordination.request.options.returnsPrevious
             && (coordination.plan.fallbacks.isEmpty
                 || coordination.plan.owners.allSatisfy { $0 == me || view.isWell($0) })
     }
@@ -140,13 +139,7 @@ final class OwnerWrites: NodePart {
         }
         do throws(Failure) {
             switch try replica.writer.write(coordination.intent(view), over: local, now, &effects) {
-            case .applied(let write):
-                if coordination.request.options.returnsPrevious {
-                    let previous = coordination.rule.previous(
-                        local, foundBy: coordination.request.operation, at: now.wall)
-                    coordination.preparation.previous = Coordination.Found(previous, round: view.rounds.current)
-                }
-                writes.spread(coordination, write, now, &effects)
+            case .applied(let write): writes.spread(coordination, write, now, &effects)
             case .behind(let observed): try readWhatWasSeen(observed, over: local, coordination, now, &effects)
             case .answered(let answer): writes.finish(coordination, answering: answer, now, &effects)
             case .needsWhole: loadWhole(coordination, now, &effects)
@@ -328,9 +321,7 @@ final class OwnerWrites: NodePart {
         }
         let id = requests.nextForwardID()
         var options = coordination.request.options
-        (options.ordered, options.operationID, options.returnsPrevious) = (
-            next.replica.isOrdered ? .all : .off, nil, false
-        )
+        (options.ordered, options.operationID) = (next.replica.isOrdered ? .all : .off, nil)
         // The answer is stored here, so it must be whole.
         (options.returnBody, options.floor, options.projection) = (true, nil, nil)
         (options.allowance, options.isAdmitted, options.timeLimit) = (nil, false, nil)

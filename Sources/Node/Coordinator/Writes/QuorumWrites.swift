@@ -318,7 +318,6 @@ final class QuorumWrites: NodePart {
         guard coordination.plan.options.returnBody else {
             return .stored(context: machine.contextForClient, object: nil)
         }
-        return requests.stored(
-            showing: coordination.preparation.previous?.object ?? machine.object, to: coordination, now)
+        return requests.stored(showing: machine.object, to: coordination, now)
     }
 }

@@ -647,12 +647,6 @@ nonisolated struct ProtoRequestOptions: @unchecked Sendable {
   /// Clears the value of `operationID`. Subsequent reads from it will return its default value.
   mutating func clearOperationID() {_uniqueStorage()._operationID = nil}
 
-  /// with return_body: the object as it was before the write
-  var returnsPrevious: Bool {
-    get {_storage._returnsPrevious}
-    set {_uniqueStorage()._returnsPrevious = newValue}
-  }
-
   /// a read on whose answer a command that writes may end
   var decidesWrite: Bool {
     get {_storage._decidesWrite}
@@ -3273,7 +3267,7 @@ nonisolated extension ProtoCondition.Vtags: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RequestOptions"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}n\0\u{3}node_confirms\0\u{3}timeout_nanoseconds\0\u{1}sloppy\0\u{3}notfound_ok\0\u{3}basic_quorum\0\u{3}return_body\0\u{1}head\0\u{1}floor\0\u{1}projection\0\u{1}ordered\0\u{3}operation_id\0\u{3}returns_previous\0\u{3}decides_write\0\u{2}\u{9}poll\0\u{3}ttl_nanoseconds\0\u{1}allowance\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}n\0\u{3}node_confirms\0\u{3}timeout_nanoseconds\0\u{1}sloppy\0\u{3}notfound_ok\0\u{3}basic_quorum\0\u{3}return_body\0\u{1}head\0\u{1}floor\0\u{1}projection\0\u{1}ordered\0\u{3}operation_id\0\u{4}\u{2}decides_write\0\u{2}\u{9}poll\0\u{3}ttl_nanoseconds\0\u{1}allowance\0\u{c}\u{12}\u{1}")
 
   fileprivate class _StorageClass {
     var _r: UInt32? = nil
@@ -3293,7 +3287,6 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
     var _projection: ProtoProjection? = nil
     var _ordered: UInt64 = 0
     var _operationID: ProtoRequest.OperationID? = nil
-    var _returnsPrevious: Bool = false
     var _decidesWrite: Bool = false
     var _poll: Data? = nil
     var _ttlNanoseconds: UInt64? = nil
@@ -3325,7 +3318,6 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
       _projection = source._projection
       _ordered = source._ordered
       _operationID = source._operationID
-      _returnsPrevious = source._returnsPrevious
       _decidesWrite = source._decidesWrite
       _poll = source._poll
       _ttlNanoseconds = source._ttlNanoseconds
@@ -3365,7 +3357,6 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._projection) }()
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._ordered) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._operationID) }()
-        case 18: try { try decoder.decodeSingularBoolField(value: &_storage._returnsPrevious) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._decidesWrite) }()
         case 28: try { try decoder.decodeSingularBytesField(value: &_storage._poll) }()
         case 29: try { try decoder.decodeSingularUInt64Field(value: &_storage._ttlNanoseconds) }()
@@ -3433,9 +3424,6 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._operationID {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
       } }()
-      if _storage._returnsPrevious != false {
-        try visitor.visitSingularBoolField(value: _storage._returnsPrevious, fieldNumber: 18)
-      }
       if _storage._decidesWrite != false {
         try visitor.visitSingularBoolField(value: _storage._decidesWrite, fieldNumber: 19)
       }
@@ -3474,7 +3462,6 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._projection != rhs_storage._projection {return false}
         if _storage._ordered != rhs_storage._ordered {return false}
         if _storage._operationID != rhs_storage._operationID {return false}
-        if _storage._returnsPrevious != rhs_storage._returnsPrevious {return false}
         if _storage._decidesWrite != rhs_storage._decidesWrite {return false}
         if _storage._poll != rhs_storage._poll {return false}
         if _storage._ttlNanoseconds != rhs_storage._ttlNanoseconds {return false}
