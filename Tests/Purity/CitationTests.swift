@@ -17,7 +17,7 @@ private enum Citation: Hashable {
         let text = text.replacingOccurrences(of: #"\n\s*(///?|#)?\s*"#, with: " ", options: .regularExpression)
         let list = #"(\d+(?:(?:, | and | to )\d+)*)"#
         var found: Set<Citation> = []
-        for groups in try matches(of: #"\b[Dd]esign, sections? "# + list, in: text) {
+        for groups in try matches(of: #"\bRules, sections? "# + list, in: text) {
             found.formUnion(numbers(in: groups[0]).map(Citation.section))
         }
         for groups in try matches(of: #"\b(?:[Ss]ection (\d+), )?[Rr]ules? "# + list, in: text) {
@@ -90,7 +90,7 @@ private enum Citation: Hashable {
 
     @Test func citationsAreFoundInEveryForm() throws {
         let text = """
-            // RFC 9110, section 13 (design,
+            // RFC 9110, section 13 (Rules,
             // section 4, rules 6 and 7; INV 13, 14). Rule 2, INV-5,
             /// directed schedule 3: docs/internals/rules.md.
             """

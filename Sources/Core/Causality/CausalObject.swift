@@ -1,6 +1,6 @@
 // One key's state at one replica: its siblings, each under the dot that wrote it, and the context, all that was seen.
 //
-// An object carries its own causal context, and only object contexts decide what is kept and what is discarded (design,
+// An object carries its own causal context, and only object contexts decide what is kept and what is discarded (Rules,
 // section 4). This is the causal dot store of Almeida, Shoker and Baquero, "Delta state replicated data types" (2018),
 // with a version vector as its context: exact, because within one incarnation a replica's knowledge of a key only grows.
 
@@ -46,7 +46,7 @@ public struct CausalObject: Hashable, Sendable {
     /// Never written, or reclaimed: nothing is live and nothing is known.
     public var isEmpty: Bool { context.isEmpty }
 
-    /// A write or a delete at the replica that mints `dot` (design, section 4, rule 2): drops the siblings that the
+    /// A write or a delete at the replica that mints `dot` (Rules, section 4, rule 2): drops the siblings that the
     /// client has seen, takes the payload under its dot, joins both contexts and the dot. Siblings that the client has
     /// not seen stay beside it.
     ///
@@ -112,7 +112,7 @@ extension CausalObject {
     public var liveDots: [Dot] { siblings.soleDot.map { [$0] } ?? siblings.dots { _ in true } }
 
     /// The events that the object names: its live dots and the last dot of each entry of its context, ascending. These,
-    /// and never the dots in between, may enter a clock when the object is received (design, section 4, rule 4).
+    /// and never the dots in between, may enter a clock when the object is received (Rules, section 4, rule 4).
     public var namedDots: [Dot] {
         var dots: [Dot] = []
         dots.reserveCapacity(siblings.count + context.count)
@@ -130,7 +130,7 @@ extension CausalObject {
     }
 
     /// A live dot of the replica of `dot` that lies strictly between the replica's previous event of this key and
-    /// `dot`. There is none, unless the minter has forgotten an event of its own (design, section 4, rule 3). O(log siblings).
+    /// `dot`. There is none, unless the minter has forgotten an event of its own (Rules, section 4, rule 3). O(log siblings).
     ///
     /// - Parameter previous: the counter of the minter's previous event of this key; 0 where it has none.
     public func liveDot(forgottenBy dot: Dot, after previous: UInt64) -> Dot? {

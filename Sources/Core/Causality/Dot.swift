@@ -1,7 +1,7 @@
 // One write event and who minted it: the atoms of all causality.
 //
 // A dot is minted at most once, ever (INV 1). That rests on the identity: a replica takes a new incarnation at every
-// start and whenever it lost state, so that no life of it can mint what an earlier life minted (design, section 4,
+// start and whenever it lost state, so that no life of it can mint what an earlier life minted (Rules, section 4,
 // rule 1; the lesson of riak_kv#679). Dots: Almeida, Baquero, Gonçalves, Preguiça and Fonte, "Scalable and accurate
 // causality tracking for eventually consistent stores" (2014).
 

@@ -1,7 +1,7 @@
 // Which events a replica of one partition has handled: for each identity the contiguous base, and the ranges above it.
 //
 // A clock finds what is missing and proves that something is everywhere; it never by itself makes a value disappear
-// (design, section 4). The idea is that of the bitmapped version vector of Gonçalves, Almeida, Baquero and Fonte,
+// (Rules, section 4). The idea is that of the bitmapped version vector of Gonçalves, Almeida, Baquero and Fonte,
 // "DottedDB: anti-entropy without Merkle trees, deletes without tombstones" (2017), with ranges in place of bitmaps,
 // and without its rule that absence under a clock means deleted.
 
@@ -54,7 +54,7 @@ public struct PartitionClock: Hashable, Sendable {
         return true
     }
 
-    /// Joins another clock. Only a complete snapshot allows this (design, section 4, rules 6 and 16): a clock that is
+    /// Joins another clock. Only a complete snapshot allows this (Rules, section 4, rules 6 and 16): a clock that is
     /// merged without the objects behind it vouches for what is not there.
     public mutating func merge(_ other: PartitionClock) { dots.formUnion(other.dots) }
 

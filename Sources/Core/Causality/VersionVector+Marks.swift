@@ -1,4 +1,4 @@
-// The first step of retiring an entry of a context (design, section 4, rule 15): a write *marks* it. The mark is a further entry, with
+// The first step of retiring an entry of a context (Rules, section 4, rule 15): a write *marks* it. The mark is a further entry, with
 // the same counter, under an identity that mints nothing. So it is merged, stored and handed to clients like any entry.
 //
 // What must hold: **a mark comes with its entry, and none of the dots that it marks is live.**

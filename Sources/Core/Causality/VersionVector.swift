@@ -1,7 +1,7 @@
 // For each replica the last event that was seen: the summary that an object carries as its context.
 //
 // It is exact, not an approximation, because within one incarnation a replica's knowledge of each key only grows: who
-// has seen its event 7 has seen all its earlier events of that key (design, section 4, rule 1). Parker et al.,
+// has seen its event 7 has seen all its earlier events of that key (Rules, section 4, rule 1). Parker et al.,
 // "Detection of mutual inconsistency in distributed systems" (1983).
 //
 // Most contexts have one to three entries. The first entry lies inline, so that a context of one entry touches no heap;

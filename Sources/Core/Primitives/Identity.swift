@@ -44,7 +44,7 @@ public struct PartitionIndex: OwnNumber, Comparable, Sendable, CustomStringConve
 }
 
 /// What a member replicates as one: a partition, for the bucket types with one `n`.
-/// Clocks, indexes and digests exist per group (design, section 4).
+/// Clocks, indexes and digests exist per group (Rules, section 4).
 public struct Group: Hashable, Comparable, Sendable, CustomStringConvertible {
     public let partition: PartitionIndex
     /// How many replicas each key of the group has, at least 1.

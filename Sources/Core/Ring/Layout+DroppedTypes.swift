@@ -1,4 +1,4 @@
-// A bucket type is dropped in two versions (design, section 11). The first turns its entry into a mark: clients no longer know the
+// A bucket type is dropped in two versions (Rules, section 11). The first turns its entry into a mark: clients no longer know the
 // type, and replicas empty its keys. The second removes the mark, which frees the name.
 
 import CoteriePrimitives

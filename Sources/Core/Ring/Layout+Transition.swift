@@ -1,5 +1,5 @@
 // What a layout says about a transition that is under way: which slots are handed over, to whom, and who must have what
-// meanwhile (design, section 7). Of each partition's moves only the first is under way; the next begins with the version
+// meanwhile (Rules, section 7). Of each partition's moves only the first is under way; the next begins with the version
 // that finalises it, so that never more than one of a partition's slots depends on two members, or waits for a fence. And of
 // many partitions only some hand over at a time: where a slot does, each write goes to one member more.
 

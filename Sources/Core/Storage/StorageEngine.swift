@@ -135,7 +135,7 @@ public struct RecordFault: Error, Equatable, Sendable {
         /// Known keys: reading them says `.corrupt`. Nothing else is touched.
         case knownKeys
         /// Keys that cannot be told any more: any key may have gone back to an older record or be absent.
-        /// Whoever vouches for the store must not, until it is refilled (design, section 4, rule 11).
+        /// Whoever vouches for the store must not, until it is refilled (Rules, section 4, rule 11).
         case unknownKeys
         /// None: what was broken is derived and was derived again (a checkpoint).
         case nothing
@@ -179,7 +179,7 @@ public protocol StorageEngine: AnyObject {
     func count(in group: Group) -> Int
 
     /// Whether the group's index points at what was stored: what is derived from all its keys equals the digest that each
-    /// change has kept (design, section 4, rule 11). A difference is told once: what is there then counts as what was
+    /// change has kept (Rules, section 4, rule 11). A difference is told once: what is there then counts as what was
     /// stored, since whoever was told vouches for none of it. O(keys of the group), in memory.
     func audit(_ group: Group) -> Bool
 

@@ -1,4 +1,4 @@
-// The answers of ordered commands that had an operation id (design, section 10, rule 14). Each bucket type has one ledger in each
+// The answers of ordered commands that had an operation id (Rules, section 10, rule 14). Each bucket type has one ledger in each
 // partition, under a reserved key. Only ordered batches write it, so its writes are serial and each one sees all earlier ones.
 //
 // What must hold: **an answer stays while any member would run its id again**, or for the stated time if the id was made up

@@ -1,4 +1,4 @@
-// What a transition of the layout has members say to each other, beside the scans (design, section 7, rules 3 and 5).
+// What a transition of the layout has members say to each other, beside the scans (Rules, section 7, rules 3 and 5).
 
 import CoteriePrimitives
 

@@ -1,4 +1,4 @@
-// The steps by which the owners of a group order commands (design, section 10). All steps of a tick for one peer are one message.
+// The steps by which the owners of a group order commands (Rules, section 10). All steps of a tick for one peer are one message.
 
 import CoteriePrimitives
 import NIOCore

@@ -1,4 +1,4 @@
-// How members tell each other how far they are (design, section 4, rule 8).
+// How members tell each other how far they are (Rules, section 4, rule 8).
 
 import CoteriePrimitives
 

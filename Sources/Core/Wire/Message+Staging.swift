@@ -8,7 +8,7 @@ import CoterieRing
 /// the process, it is a member.
 ///
 /// From a member it means "I am here now": on a client's connection it says where to dial, and on the member's own connection it
-/// claims the addresses for the layout (design, section 12).
+/// claims the addresses for the layout (Rules, section 12).
 public struct JoinRequest: Hashable, Sendable {
     /// `joining` is set.
     public var change: StagedChange

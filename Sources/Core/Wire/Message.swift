@@ -201,7 +201,7 @@ public struct Store: Hashable, Sendable {
     /// The coordinator's own number for the exchange; comes back in the reply. 0: no reply is wanted (repair).
     public var exchange: UInt64
     public var epoch: Epoch
-    /// The round in which the content left a store (design, section 4, rule 8): of what was merged, the oldest.
+    /// The round in which the content left a store (Rules, section 4, rule 8): of what was merged, the oldest.
     public var round: UInt64
     public var group: Group
     public var key: ObjectKey
@@ -308,7 +308,7 @@ public struct Fetch: Hashable, Sendable {
 
     package var wait = Wait.none
 
-    /// What a read waits for, so that it misses no ordered command that was answered (design, section 10, rule 12).
+    /// What a read waits for, so that it misses no ordered command that was answered (Rules, section 10, rule 12).
     package enum Wait: UInt8, Hashable, Sendable {
         case none = 0
         /// An unapplied batch whose write of the key the floor covers.

@@ -1,4 +1,4 @@
-// What the owners of a group agree on for ordered commands, and what each of them keeps of that (design, section 10).
+// What the owners of a group agree on for ordered commands, and what each of them keeps of that (Rules, section 10).
 
 import CoterieCausality
 import CoteriePrimitives

@@ -52,7 +52,7 @@ public enum Note: Equatable, Sendable {
     case writesRefused(StorageFailure)
     case writesAccepted
     case manySiblings(ObjectKey, count: Int)
-    /// A peer and this node disagree on what must be a fact (design, section 4, rules 3 and 5).
+    /// A peer and this node disagree on what must be a fact (Rules, section 4, rules 3 and 5).
     case causalityFault(ObjectKey, peer: MemberNumber, text: String)
     /// The hint quota is used up. Reported for the target's first refused hint since there was room.
     case hintsDropped(MemberNumber, waiting: Int, bytes: Int)

@@ -7,7 +7,7 @@ import CoterieTypes
 ///
 /// A node omits one rule at most. In production it omits none, so each test of a switch compares one byte with nil.
 public enum OmittedRule: Hashable, Sendable, CaseIterable {
-    // MARK: Replication (design, section 4, unless another is named)
+    // MARK: Replication (Rules, section 4, unless another is named)
 
     /// Rule 1: a node keeps its store's first identity, and continues the counters that the store knows (INV 1).
     case incarnation
@@ -115,7 +115,7 @@ public enum OmittedRule: Hashable, Sendable, CaseIterable {
     /// Section 11, rule 3: a member advances its round although it has values of a dropped bucket type.
     case roundsAwaitPurge
 
-    // MARK: Ordered commands (design, section 10)
+    // MARK: Ordered commands (Rules, section 10)
 
     /// Rule 3: an owner accepts under a lower ballot than it has promised.
     case promises

@@ -2,7 +2,7 @@
 //
 // A store that is marked "serving" serves at once. An empty store cannot tell whether it is new or was lost, so it asks the other
 // members (`Introductions`). If none of them knew its member, the store is new and serves. Otherwise the replica first fetches the
-// content of all other owners of each of its groups (design, section 4, rule 11).
+// content of all other owners of each of its groups (Rules, section 4, rule 11).
 
 /// Whether this replica serves.
 public enum Service: Equatable, Sendable, CustomStringConvertible {

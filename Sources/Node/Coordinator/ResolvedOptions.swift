@@ -81,7 +81,7 @@ struct ResolvedOptions: Equatable {
         return resolved
     }
 
-    /// Design, section 10, rule 1: whether the request's answer or effect depends on what the key held.
+    /// Rules, section 10, rule 1: whether the request's answer or effect depends on what the key held.
     private static func dependsOnKey(_ request: borrowing ClientRequest, _ traits: OperationTraits?) -> Bool {
         switch request.operation {
         case .get: request.options.decidesWrite

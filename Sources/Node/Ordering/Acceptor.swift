@@ -1,6 +1,6 @@
 // An owner's side of ordering one group: it promises, tests and accepts batches, and applies those that are chosen.
 //
-// What must hold (design, section 10):
+// What must hold (Rules, section 10):
 //   - A promise or an acceptance leaves only behind an fsync (rule 5).
 //   - **An owner that accepts a batch holds exactly that batch's base**, or at least the base if the batch is exempt. So the round
 //     that chooses a batch is also the quorum read, and its write-back (rule 5).

@@ -1,4 +1,4 @@
-// Runs commands one after another on copies of their objects, and makes a batch of what they have read and written (design,
+// Runs commands one after another on copies of their objects, and makes a batch of what they have read and written (Rules,
 // section 10, rule 4). A command with an operation id is looked up in the group's ledger first, and its answer is written to the
 // ledger in the same batch (rule 14).
 

@@ -1,7 +1,7 @@
 // The commands of one batch, from their first proposal until their outcome is known.
 //
 // What must hold: **a command that may be in a recorded batch is never run again, and never called "not applied", until that batch is
-// known to be dropped** (design, section 10, rule 14). That outlasts the holding: the next holder may adopt the batch.
+// known to be dropped** (Rules, section 10, rule 14). That outlasts the holding: the next holder may adopt the batch.
 
 import CoterieCausality
 import CoterieNodeBase

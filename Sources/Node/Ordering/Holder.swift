@@ -1,4 +1,4 @@
-// The owner that orders a group's commands for as long as no other takes over (design, section 10, rules 3, 4, 6 to 8 and 10).
+// The owner that orders a group's commands for as long as no other takes over (Rules, section 10, rules 3, 4, 6 to 8 and 10).
 //
 // What must hold:
 //   - **No command is answered before a majority of the slots has accepted its batch**, even if it writes nothing.

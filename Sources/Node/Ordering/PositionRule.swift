@@ -1,4 +1,4 @@
-// How the position of an ordered write follows from the one before it in its group (design, section 10, rule 19).
+// How the position of an ordered write follows from the one before it in its group (Rules, section 10, rule 19).
 //
 // Within a cluster, counting is enough. A cluster that is restored knows nothing of the positions that were given out after the backup,
 // and only the time links the two.

@@ -1,4 +1,4 @@
-// The answers to a takeover, and what the new holder must propose first (design, section 10, rules 10, 11 and 16).
+// The answers to a takeover, and what the new holder must propose first (Rules, section 10, rules 10, 11 and 16).
 //
 // As in Paxos, the batch with the highest stamp may have been chosen, and is proposed again. But a batch is tested against the owners'
 // objects in the round that accepts it. One that a minority holds may thus rest on a stale base, and must then not take effect.

@@ -1,4 +1,4 @@
-// Whether a withdrawn batch's next attempt must be tested again (design, section 10, rule 7).
+// Whether a withdrawn batch's next attempt must be tested again (Rules, section 10, rule 7).
 //
 // The withdrawal has read the keys of the last attempt at a majority. That is enough for a command of one key. It is not enough for:
 //   - a procedure that has now come to further keys, such as the pages behind a root that was stale;

@@ -1,4 +1,4 @@
-// What this owner has promised and accepted for ordered commands, one record for each group (design, section 10, rule 2). The
+// What this owner has promised and accepted for ordered commands, one record for each group (Rules, section 10, rule 2). The
 // ordering machine writes the records. They are kept here because they bear on all else that the replica does:
 //   - A majority read waits for an unapplied batch that writes its key (rule 12).
 //   - A record goes with its slot: the scan of a handover copies it (rule 15).

@@ -1,5 +1,5 @@
 // The one way in which other nodes' data enters the store: writes, repairs, delivered hints, offers and scans are all checked, merged
-// and stored here (design, section 4, rules 3 to 5 and 10).
+// and stored here (Rules, section 4, rules 3 to 5 and 10).
 //
 // A write of a large object arrives as its event alone (INV 12). What must hold: **an event does what the minter's whole object would
 // do, or nothing.** It is applied only if this replica has seen all that the minter had seen of the key (`CausalEvent.base`), and

@@ -1,5 +1,5 @@
 // The one place where dots are minted: for every put, delete, update and fold, at an owner over its object, and at a fallback over
-// its hints (design, section 4, rules 2 and 13).
+// its hints (Rules, section 4, rules 2 and 13).
 //
 // What must hold: **no key becomes impossible to overwrite or delete.** A key's context, and the entries that its type keeps for each
 // incarnation, grow without any client's doing. So limits apply to what a request brings, not to what the key has.

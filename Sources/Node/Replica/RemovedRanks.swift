@@ -2,7 +2,7 @@
 //
 // What must hold: **a rank is forgotten only where every value that loses to it has arrived.** An owner mints such a value before it
 // has seen the winner, so its advert of the winner names that value. A fallback mints it before the winner's time, and its hint has
-// reached an owner three rounds later (design, section 4, rule 8).
+// reached an owner three rounds later (Rules, section 4, rule 8).
 
 import CoterieCausality
 import CoterieControl

@@ -1,4 +1,4 @@
-// Retires ended identities from the contexts of values, so that contexts do not grow with restarts (design, section 4, rule 15;
+// Retires ended identities from the contexts of values, so that contexts do not grow with restarts (Rules, section 4, rule 15;
 // docs/internals/retirement.md). One write marks their entries, and a later write drops them. Merging stays a join: a replica that has
 // missed the second write brings the entries back with their marks, which no condition notices.
 //

@@ -56,7 +56,7 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
     /// Whether a request may begin now, as far as its keys go.
     @inlinable public func admits(_ reach: Reach) -> Bool { keys.admits(reach) }
 
-    /// The same for an ordered command. It may run at another node, so it finds a plain write only once that is acknowledged (design,
+    /// The same for an ordered command. It may run at another node, so it finds a plain write only once that is acknowledged (Rules,
     /// section 10, rule 18). O(requests in progress).
     @inlinable public func admitsOrdered(_ reach: Reach) -> Bool {
         guard keys.admits(reach) else { return false }

@@ -134,7 +134,7 @@ public enum RedisUnion: ReplicatedType {
             mayRepeat: false, needsOwner: needsOwner(operation), overwrites: overwrites(operation))
         if case .assign(_, let lifetime, .none) = operation { traits.ignoresExpiry = lifetime != .kept }
         if case .procedure(.assignment) = operation { traits.ignoresExpiry = true }
-        // Only such an assignment depends on nothing that the key held (design, section 10, rule 1).
+        // Only such an assignment depends on nothing that the key held (Rules, section 10, rule 1).
         traits.ordering = traits.ignoresExpiry ? .ownersOnly : .ordered
         return traits
     }

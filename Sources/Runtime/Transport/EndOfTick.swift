@@ -2,7 +2,7 @@
 // that was said is flushed, once per connection.
 //
 // The first who asks for it in a tick schedules it behind all that the loop has already read. Flushing here instead of
-// at each channel's read-complete doubles the throughput (design, section 3).
+// at each channel's read-complete doubles the throughput (Rules, section 3).
 
 import CoteriePrimitives
 import NIOCore

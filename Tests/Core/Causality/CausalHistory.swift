@@ -15,7 +15,7 @@ typealias Events = UInt128
 struct CausalHistory {
     /// What a replica does about its identity when it starts again.
     enum IdentityRule {
-        /// A new incarnation at every start (design, section 4, rule 1).
+        /// A new incarnation at every start (Rules, section 4, rule 1).
         case newIncarnation
         /// The mutant: the old identity goes on, above the greatest counter of its own that it still knows of.
         case reuse

@@ -136,7 +136,7 @@ import Testing
         #expect(CausalObject().namedDots.isEmpty)
     }
 
-    /// Design, section 4, rule 3: the minter of a(5) names a(1) as its previous event of this key.
+    /// Rules, section 4, rule 3: the minter of a(5) names a(1) as its previous event of this key.
     @Test func aLiveDotBetweenTheMintersTwoEventsBetraysAForgottenOne() {
         let state = object(vector(a(3), b(4)), live: [a(1), a(3), b(4)])
         #expect(state.liveDot(forgottenBy: a(5), after: 1) == a(3))

@@ -157,7 +157,7 @@ import Testing
         #expect(survivor.isTombstone && survivor.context.count == 301, "nor when the key is deleted")
     }
 
-    /// Design, section 4, rule 13 (directed schedule 4): a fallback that mints twice on one key, the second time without
+    /// Rules, section 4, rule 13 (directed schedule 4): a fallback that mints twice on one key, the second time without
     /// the first at hand.
     @Test func aFallbackThatHandedItsHintOverMintsUnderANewIdentity() {
         let fallback = replica(9)

@@ -110,7 +110,7 @@ import Testing
         #expect(!clock.add(a(10_000)) && !clock.add(a(1)))
     }
 
-    /// Design, section 4, rule 15: bounded by restarts, not by writes.
+    /// Rules, section 4, rule 15: bounded by restarts, not by writes.
     @Test func itGrowsWithRestartsAndLostTailsNotWithWrites() {
         var clock = PartitionClock()
         var random = SeededGenerator(seed: 20)

@@ -1,4 +1,4 @@
-// What owners tell and offer each other (design, section 4, rule 6): each half of it is played with it and without it.
+// What owners tell and offer each other (Rules, section 4, rule 6): each half of it is played with it and without it.
 
 import CoterieCausality
 import CoteriePrimitives

@@ -1,4 +1,4 @@
-// Dropping a bucket type: its values go at all members and never return, and then its name is free (design, section 11).
+// Dropping a bucket type: its values go at all members and never return, and then its name is free (Rules, section 11).
 
 import CoterieCausality
 import CoteriePrimitives

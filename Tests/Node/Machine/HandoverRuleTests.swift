@@ -1,4 +1,4 @@
-// The rules of handing a slot over (design, section 7), each played with it and without it: what goes wrong without a rule is
+// The rules of handing a slot over (Rules, section 7), each played with it and without it: what goes wrong without a rule is
 // what it is for. And the directed schedules that random search tends to miss (7 to 14).
 
 import CoterieCausality

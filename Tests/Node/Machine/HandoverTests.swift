@@ -1,4 +1,4 @@
-// A slot that is handed over while its keys are read and written (design, section 7).
+// A slot that is handed over while its keys are read and written (Rules, section 7).
 
 import CoterieCausality
 import CoteriePrimitives

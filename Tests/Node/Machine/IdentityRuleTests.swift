@@ -1,4 +1,4 @@
-// Who mints (INV 1, 2; design, section 4, rules 1 and 13): each rule is played with it and without it. What goes wrong
+// Who mints (INV 1, 2; Rules, section 4, rules 1 and 13): each rule is played with it and without it. What goes wrong
 // without it is what it is for.
 
 import CoterieCausality

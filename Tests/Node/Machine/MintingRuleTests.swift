@@ -1,4 +1,4 @@
-// What a write goes over (design, section 4, rules 2 and 3): each rule is played with it and without it.
+// What a write goes over (Rules, section 4, rules 2 and 3): each rule is played with it and without it.
 
 import CoterieCausality
 import CoteriePrimitives

@@ -1,4 +1,4 @@
-// The rules of ordered commands while a slot moves or an owner has lost its disk (design, section 10, rules 15 and 16), each played
+// The rules of ordered commands while a slot moves or an owner has lost its disk (Rules, section 10, rules 15 and 16), each played
 // with the rule and without it. The owners are a, b and c, and a's slot moves to s.
 
 import CoteriePrimitives

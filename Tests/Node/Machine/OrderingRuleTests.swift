@@ -1,4 +1,4 @@
-// The rules of ordered commands among fixed owners (design, section 10), each played with the rule and without it. The owners are a,
+// The rules of ordered commands among fixed owners (Rules, section 10), each played with the rule and without it. The owners are a,
 // b and c. `create` succeeds only on an absent key, so two that succeed are two winners of one lock.
 
 import CoterieCausality

@@ -1,4 +1,4 @@
-// What an arriving object may do (design, section 4, rules 4 and 5): each rule is played with it and without it.
+// What an arriving object may do (Rules, section 4, rules 4 and 5): each rule is played with it and without it.
 
 import CoterieCausality
 import CoteriePrimitives

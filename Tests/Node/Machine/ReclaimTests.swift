@@ -1,4 +1,4 @@
-// Deletes leave nothing, and nothing comes back (INV 3, 13, 14; design, section 4, rules 7 to 10 and 16). Each rule is
+// Deletes leave nothing, and nothing comes back (INV 3, 13, 14; Rules, section 4, rules 7 to 10 and 16). Each rule is
 // played with it and without it: what goes wrong without it is what it is for.
 
 import CoterieCausality

@@ -1,4 +1,4 @@
-// Contexts of values stay short however often their owners restart, and no client can tell (INV 6; design, section 4, rule 15).
+// Contexts of values stay short however often their owners restart, and no client can tell (INV 6; Rules, section 4, rule 15).
 
 import CoterieCausality
 import CoteriePrimitives

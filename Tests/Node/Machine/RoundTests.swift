@@ -1,4 +1,4 @@
-// Rounds: all members move together, durably, and only where somebody wants it (design, section 4, rule 8; INV 15).
+// Rounds: all members move together, durably, and only where somebody wants it (Rules, section 4, rule 8; INV 15).
 
 import CoterieCausality
 import CoteriePrimitives

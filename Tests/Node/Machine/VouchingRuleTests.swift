@@ -1,4 +1,4 @@
-// What a replica's word is worth (design, section 4, rules 11, 12 and 14): each rule is played with it and without it.
+// What a replica's word is worth (Rules, section 4, rules 11, 12 and 14): each rule is played with it and without it.
 
 import CoteriePrimitives
 import CoterieNodeMachine

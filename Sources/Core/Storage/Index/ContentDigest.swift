@@ -1,4 +1,4 @@
-// A running digest of what an index points at: the vouching digest (design, section 4, rule 11; INV 26).
+// A running digest of what an index points at: the vouching digest (Rules, section 4, rule 11; INV 26).
 //
 // Each key counts with its record's body checksum, and all are joined by exclusive or: a change costs two terms, whatever
 // the number of keys. What is derived anew from all keys must give the same; where it does not, the index has forgotten a

@@ -6,7 +6,7 @@
 //     out.
 //   - Its head does not hold: what it was is unknown. Replay goes on at the next head that holds, and reports a fault
 //     of extent `unknownKeys`: some key may now show an older record or none, and only the owner of the store can say
-//     what follows (design, section 4, rule 11). A key that the checkpoint covers is not touched by this: its place is
+//     what follows (Rules, section 4, rule 11). A key that the checkpoint covers is not touched by this: its place is
 //     known.
 //   - All heads hold, and what was replayed up to a mark does not give the digest that the mark says (L9): records are
 //     there that were not, or lack that were. A fault of extent `unknownKeys`, reported once.

@@ -8,7 +8,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// Which of two concurrent values is shown. An ordered value has the rank of what it replaced, and loses a tie to a plain value that it
-/// has missed (design, section 10, rule 13).
+/// has missed (Rules, section 10, rule 13).
 @usableFromInline
 package struct ValueRank: Comparable, Sendable {
     @usableFromInline package let rank: HybridTime

@@ -51,7 +51,7 @@ public struct Occasion: Hashable, Sendable {
     package var otherOwners: [ReplicaID] = []
     /// Of a register's key, where the object that the operation sees leaves out an expired value or holds a removed rank.
     package var greatestRank: HybridTime?
-    /// Only tests set it: an ordered assignment ranks like a plain one (against design, section 10, rule 13).
+    /// Only tests set it: an ordered assignment ranks like a plain one (against Rules, section 10, rule 13).
     package var ranksByClock = false
 
     public init(

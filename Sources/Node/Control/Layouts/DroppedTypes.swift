@@ -1,4 +1,4 @@
-// When the names of dropped bucket types are free again (design, section 11, rule 4).
+// When the names of dropped bucket types are free again (Rules, section 11, rule 4).
 //
 // What must hold: **the mark of a dropped type leaves the layout only when no member has a value of the type, and none can arrive.**
 // A member advances its round only when it has emptied its own keys of the type (`Purge`), and has delivered its hints of earlier

@@ -140,7 +140,7 @@ final class LayoutVoter: NodePart {
         return fence(before: proposed).map { Failure(.notInSync, "the next version has to wait: \($0)") }
     }
 
-    /// Why `next` may not follow yet: a fence of the present version that `next` does not take over (design, section 7, rule 6).
+    /// Why `next` may not follow yet: a fence of the present version that `next` does not take over (Rules, section 7, rule 6).
     func fence(before next: Layout) -> String? {
         let fenced = layout.dropped.first {
             !view.transition.stands($0, in: layout, at: me) && !next.dropped.contains($0)

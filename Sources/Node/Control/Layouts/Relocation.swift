@@ -1,4 +1,4 @@
-// How the layout comes to have the addresses at which members were started (design, section 12).
+// How the layout comes to have the addresses at which members were started (Rules, section 12).
 //
 // What must hold:
 //   - **An address enters the layout only on the word of its member.** A claim counts only on that member's own connection, which

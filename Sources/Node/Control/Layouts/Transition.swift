@@ -1,4 +1,4 @@
-// What one node knows of the transition to its layout (design, section 7).
+// What one node knows of the transition to its layout (Rules, section 7).
 //
 // At most one move of each partition is under way, so epoch and partition name a move. What is known here stays true for as long as
 // the epoch lasts: that a move is complete, and that a member has learnt this version durably.

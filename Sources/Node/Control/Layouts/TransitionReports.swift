@@ -1,4 +1,4 @@
-// Members tell each other who has learnt the layout's version, and which moves are complete (design, section 7, rules 3, 5 and 6).
+// Members tell each other who has learnt the layout's version, and which moves are complete (Rules, section 7, rules 3, 5 and 6).
 //
 // What must hold: a slot that this node got acknowledges nothing before its former owner has learnt the version. Otherwise a
 // coordinator with the old layout could read a quorum without this node. The replica holds such acknowledgements at a *fence*.

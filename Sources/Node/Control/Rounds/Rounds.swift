@@ -1,4 +1,4 @@
-// A *round* is a counter that all members advance together, so that old data can be told from new without a clock (design, section 4, rule
+// A *round* is a counter that all members advance together, so that old data can be told from new without a clock (Rules, section 4, rule
 // 8). The idea is that of epoch-based reclamation (Fraser, "Practical lock-freedom", 2004).
 //
 // What must hold: **no member is more than one round behind another.** A member advances only when it knows that all others have durably

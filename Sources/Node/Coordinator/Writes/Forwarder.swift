@@ -2,7 +2,7 @@
 //
 // What must hold: **one client write gets one dot, whatever is retried** (INV 5). The write goes to another owner only if the first
 // was certainly not reached, or said that it applied nothing. Otherwise it goes back to the same incarnation of the same owner, or its
-// outcome is unknown. If no owner can have it or take it, this node mints it as a fallback (design, section 4, rule 13).
+// outcome is unknown. If no owner can have it or take it, this node mints it as a fallback (Rules, section 4, rule 13).
 
 import CoterieControl
 import CoterieNodeBase

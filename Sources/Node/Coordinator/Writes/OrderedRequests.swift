@@ -1,4 +1,4 @@
-// An ordered command's way to the owner that orders it, and its answer (design, section 10, rules 1 and 3).
+// An ordered command's way to the owner that orders it, and its answer (Rules, section 10, rules 1 and 3).
 //
 // Every node sends a group's commands to the first responsive owner of the preference list, and that owner takes the group over if it
 // does not hold it. Nodes that see the same owners thus agree on the holder without a message. Two holders are safe, and only slow.

@@ -1,4 +1,4 @@
-// Anti-entropy by partition clocks (design, section 4, rules 6 and 7): it costs what is missing.
+// Anti-entropy by partition clocks (Rules, section 4, rules 6 and 7): it costs what is missing.
 //
 // At each tick a node advertises to the other owners of a group what it has handled, if that has grown. An owner that lacks events
 // which a peer already had at the tick before pulls them; until then they are probably on their way. The index forgets a dot that

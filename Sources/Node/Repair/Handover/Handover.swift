@@ -1,4 +1,4 @@
-// What a version of the layout gives to this node and takes from it (design, section 7). The successor of a slot scans what its
+// What a version of the layout gives to this node and takes from it (Rules, section 7). The successor of a slot scans what its
 // sources hold, adopts their clocks, and says so until the owner has recorded it (`Takeover`).
 //
 // What must hold:

@@ -1,5 +1,5 @@
 // What a node has of partitions in which it has no slot any more is removed in small steps, within the budget. Until nothing is left
-// the node reports no round: its leftovers might be older than what the other members have forgotten (design, section 4, rule 8).
+// the node reports no round: its leftovers might be older than what the other members have forgotten (Rules, section 4, rule 8).
 //
 // What must hold: **nothing is removed by a layout that may be older than one which this store has had.** Rot may have taken the
 // newest layout. If a later version has brought a partition here, one of its present owners has learnt such a version before. So a

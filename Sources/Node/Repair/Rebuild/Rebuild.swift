@@ -3,7 +3,7 @@
 // copies one group from one owner.
 //
 // A scan begins with the source's durable clock, and every object is read after that. When all scans of a group are complete, the receiver
-// has all that those clocks name, and adopts them (design, section 4, rule 16; section 7, rule 2). A scan starts again if its source
+// has all that those clocks name, and adopts them (Rules, section 4, rule 16; section 7, rule 2). A scan starts again if its source
 // changes incarnation or stops serving.
 //
 // Replicas that rebuild at the same time do not wait for each other. Once a serving owner has sent the group, or if none serves, each also

@@ -1,4 +1,4 @@
-// The taking end of a rebuild (`Rebuild`): it asks for scans, merges them, and adopts their sources' clocks (design, section 4,
+// The taking end of a rebuild (`Rebuild`): it asks for scans, merges them, and adopts their sources' clocks (Rules, section 4,
 // rules 11 and 16).
 //
 // Before it adopts a clock, the replica *sweeps* its own keys that some source did not send:

@@ -1,4 +1,4 @@
-// Turns the keys of dropped bucket types into tombstones, which are then collected like any others (design, section 11, rule 3).
+// Turns the keys of dropped bucket types into tombstones, which are then collected like any others (Rules, section 11, rule 3).
 //
 // What must hold: **the store is marked as purged only when it holds no value of a dropped type.** One pass is enough, because the
 // store takes no such value any more (`LocalStore.apply`). A pass counts for the layout under which it began, and only if it could

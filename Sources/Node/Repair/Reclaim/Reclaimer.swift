@@ -1,4 +1,4 @@
-// Collects tombstones: it looks whether all owners have their events, and removes those that have rested (design, section 4, rules 9
+// Collects tombstones: it looks whether all owners have their events, and removes those that have rested (Rules, section 4, rules 9
 // and 10; INV 13, 14). Expiry, folding, the restoring of lost records and the purge of dropped types share its steps.
 //
 // What must hold: **a tombstone is removed only when nothing that could contradict it can arrive any more.** All owners have handled

@@ -1,6 +1,6 @@
 // The tombstones of one store that wait for their removal, in order.
 //
-// A tombstone waits until every owner has all events of its key, rests for five rounds, and is removed (design, section 4, rule 9). The
+// A tombstone waits until every owner has all events of its key, rests for five rounds, and is removed (Rules, section 4, rule 9). The
 // queue is bounded. A walk over the store finds the tombstones that had no room, and those of earlier incarnations.
 
 import CoterieControl

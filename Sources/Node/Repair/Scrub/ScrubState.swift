@@ -1,4 +1,4 @@
-// The position of the scrub: a slow walk over all that a node stores, by groups and ranges (design, section 4, rule 12).
+// The position of the scrub: a slow walk over all that a node stores, by groups and ranges (Rules, section 4, rule 12).
 
 import CoterieCausality
 import CoterieNodeBase

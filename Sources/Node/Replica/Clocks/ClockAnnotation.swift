@@ -1,5 +1,5 @@
 // A log record's annotation: the events that the replica handled with that record. Clock and index are rebuilt from the annotations after
-// the last checkpoint (design, section 4).
+// the last checkpoint (Rules, section 4).
 //
 //     annotation := kind (1 byte), rest
 //     kind 1: handled, of the record's own key; rest: dots

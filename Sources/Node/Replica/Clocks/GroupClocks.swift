@@ -1,5 +1,5 @@
 // What one replica knows of one group: the events that it has handled, those that another owner may still lack, and the other owners'
-// adverts (design, section 4).
+// adverts (Rules, section 4).
 
 import CoterieCausality
 import CoteriePrimitives

@@ -1,5 +1,5 @@
 // Finds out which events of a group have *rested*: every owner has had them durably for five rounds. No object that lacks them is
-// accepted anywhere any more (design, section 4, rules 8 and 9). Nothing of this is stored, so a restart begins anew.
+// accepted anywhere any more (Rules, section 4, rules 8 and 9). Nothing of this is stored, so a restart begins anew.
 
 import CoterieCausality
 import CoterieControl

@@ -1,4 +1,4 @@
-// A fallback's identities, and the dots that it mints (design, section 4, rule 13). Each group has one identity at a time, which ends when
+// A fallback's identities, and the dots that it mints (Rules, section 4, rule 13). Each group has one identity at a time, which ends when
 // this node may have forgotten one of its dots. The incarnation numbers are disjoint from those that this member uses as an owner.
 //
 // Identities are per group, so that a delivery in one group ends no identity in another. A key's context grows by one entry for each

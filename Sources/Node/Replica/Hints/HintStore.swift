@@ -1,4 +1,4 @@
-// The hints that this node keeps for owners (design, section 6).
+// The hints that this node keeps for owners (Rules, section 6).
 //
 // What must hold:
 //   - A hint is acknowledged behind a barrier. It is removed only when its target has acknowledged its content durably.

@@ -381,7 +381,7 @@ package final class LocalStore: NodePart {
 
     // MARK: Dropped bucket types
 
-    /// Whether only the context of this key's objects is kept (design, section 11, rule 2).
+    /// Whether only the context of this key's objects is kept (Rules, section 11, rule 2).
     @inline(__always)
     func isDropped(_ key: ObjectKey) -> Bool { layout.droppedType(of: key) != nil && !omits(.emptyingArrivals) }
 

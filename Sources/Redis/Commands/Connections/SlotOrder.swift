@@ -1,4 +1,4 @@
-// The order of one connection's commands on different keys (design, section 10, rule 18). `KeyHolds` keeps the order on one key.
+// The order of one connection's commands on different keys (Rules, section 10, rule 18). `KeyHolds` keeps the order on one key.
 //
 // What must hold:
 //   - **Within a slot, and within each of the databases 1 to 15, a command begins when the earlier ones are answered.** Only a run of

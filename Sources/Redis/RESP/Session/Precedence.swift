@@ -1,4 +1,4 @@
-// Which of a connection's earlier commands a command must wait for (design, section 10, rule 18).
+// Which of a connection's earlier commands a command must wait for (Rules, section 10, rule 18).
 
 import CoterieAccess
 import CoterieGateway

@@ -1,4 +1,4 @@
-// Members that are started at other addresses (design, section 12).
+// Members that are started at other addresses (Rules, section 12).
 
 import CoteriePrimitives
 import CoterieNodeMachine
