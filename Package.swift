@@ -136,7 +136,8 @@ let package = Package(
         module("Types", at: "Core/Types", uses: ["Primitives", "Causality"], [nioCore]),
         module("RedisTypes", at: "Redis/Types", uses: ["Primitives", "Causality", "Types"], [nioCore]),
         module(
-            "RedisCommands", at: "Redis/Commands", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
+            "RedisCommands", at: "Redis/Commands", uses: ["Primitives", "Causality", "Types", "RedisTypes"],
+            [nioCore, deque]),
         module("Laws", at: "Lab/Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
         module("Protobuf", at: "Core/Protobuf", uses: ["Primitives"], [nioCore, protobuf]),
         module("Ring", at: "Core/Ring", uses: ["Primitives", "Protobuf"], [nioCore], exclude: ["layout.proto"]),
@@ -192,7 +193,7 @@ let package = Package(
             "Simulation", at: "Lab/Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
-                "NodeMachine", "RedisCommands", "ClientMachine", "History",
+                "NodeMachine", "RedisCommands", "Scripting", "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
         // Latency distributions, and the staleness that follows from them.

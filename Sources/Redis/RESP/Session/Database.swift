@@ -20,3 +20,9 @@ struct Database: Sendable {
 
     func key(_ name: ByteBuffer) -> ObjectKey { ObjectKey(in: bucket, key: name) }
 }
+
+extension Database {
+    /// All keys of a database other than 0 lie together.
+    @inline(__always)
+    func slot(of name: @autoclosure () -> ByteBuffer) -> Int { number == 0 ? RedisDatabase.hashSlot(of: name()) : 0 }
+}

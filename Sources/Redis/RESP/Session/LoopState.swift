@@ -3,6 +3,8 @@
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
+import CoterieTransport
+import NIOCore
 
 /// Confined to its event loop.
 final class LoopState: @unchecked Sendable {
@@ -20,6 +22,7 @@ final class LoopState: @unchecked Sendable {
     var member: MemberNumber?
     /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.
     private var paged: Set<KeyMark> = []
+    private var isLooking = false
 
     private static let mostPaged = 16_384
 
@@ -28,6 +31,16 @@ final class LoopState: @unchecked Sendable {
         rankings = Rankings(limit: settings.rankingBytes)
         runner = RedisRunner(rankings: rankings, pace: pace)
         subscriberLimits = (settings.maxSubscriptions, settings.maxSubscriberBytes)
+    }
+
+    /// Has the waiting clients look at their keys now and then, until none is left.
+    func keepLooking(on loop: any EventLoop) {
+        guard !exchange(&isLooking, with: true) else { return }
+        loop.assumeIsolated().scheduleTask(in: WaitingRoom.tick.timeAmount) {
+            self.isLooking = false
+            self.waitingRoom.look()
+            if !self.waitingRoom.isEmpty { self.keepLooking(on: loop) }
+        }
     }
 
     func isPaged(_ key: @autoclosure () -> KeyMark) -> Bool { !paged.isEmpty && paged.contains(key()) }

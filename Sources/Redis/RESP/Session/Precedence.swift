@@ -16,7 +16,7 @@ struct Precedence {
     /// It waits for all earlier commands, so that a subscriber finds what they have written. Later ones do not wait for it.
     private(set) var isPublish = false
     /// Nil if it has no keys, or runs alone.
-    private(set) var footprint: Footprint?
+    private(set) var footprint: Footprint<KeyMark>?
 
     init(_ command: Command, _ arguments: Arguments, for client: RESPClient) {
         if client.transaction.isOpen, !command.manners.contains(.neverQueues) {
@@ -40,23 +40,17 @@ struct Precedence {
             case 1: .key(marks[0], isWrite: command.isWrite)
             default: .keys(marks, isWrite: command.isWrite)
             }
+        let route = command.data.map { $0.route(arguments) } ?? .conditional
         if command.isWrite {
-            let route = command.data.map { $0.route(arguments) } ?? .conditional
             ordering = route == nil ? .always : route == .assignment ? .never : .unlessOff
         } else {
             ordering = marks.count > 1 ? .unlessOff : marks.contains { client.loop.isPaged($0) } ? .always : .never
         }
         guard let first = places.first else { return }
-        let kind: Footprint.Kind = !command.isWrite ? .read : ordering == .never ? .plainSet : .otherWrite
         var footprint = Footprint(
-            kind, key: marks.count == 1 ? marks[0] : nil, slot: database.slot(of: arguments[first]))
+            command.group, command.keys, isWrite: command.isWrite, route: route,
+            key: marks.count == 1 ? marks[0] : nil, slot: database.slot(of: arguments[first]))
         for place in places.dropFirst() { footprint.otherSlots.insert(database.slot(of: arguments[place])) }
-        if command.isWrite {
-            let isOfCollection = command.group == .list || command.group == .set || command.group == .sortedSet
-            // `RENAME` and `COPY` write a key of any type.
-            footprint.isSignal = isOfCollection || command.group == .generic && command.keys == .firstTwo
-            footprint.writesData = !isOfCollection
-        }
         self.footprint = footprint
     }
 }

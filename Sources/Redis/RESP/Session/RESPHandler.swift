@@ -44,7 +44,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     private var behindPublish: Ticket?
     /// What a GET makes of its reply: made once, not for each.
     private let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
-    private var order = SlotOrder()
+    private var order = SlotOrder<KeyMark>()
     private var stall = Stall()
     private var timer = CommandTimer()
 
@@ -133,7 +133,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
 
     /// Begins a `GET` or a `SET`; nil if it has to wait.
     @inline(__always)
-    private func ticket(for key: ObjectKey, _ kind: Footprint.Kind) -> Ticket? {
+    private func ticket(for key: ObjectKey, _ kind: Footprint<KeyMark>.Kind) -> Ticket? {
         let mark = KeyMark(key)
         let reach = Reach.key(mark, isWrite: kind != .read)
         let footprint = Footprint(kind, key: mark, slot: client.database.slot(of: key.key))

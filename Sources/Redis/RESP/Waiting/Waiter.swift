@@ -1,13 +1,7 @@
-// A blocking command. Each try is an ordinary ordered call that answers nil if there is nothing, so the key's holder knows of no waiter, and
-// a takeover loses none.
+// A blocking command at the listener: its requests, its timeout and its answer. `Wait` decides when it tries.
 //
-// What must hold:
-//   - **No wake-up is lost.** The waiter stands in its lines before the first try, and keeps a wake-up that comes during a try. When it
-//     leaves, it passes on those that it has not found to be vain.
-//   - **No element is dropped.** A try that has begun is awaited, also beyond the timeout. None but the first begins for a client that
-//     has closed its side.
-//   - **Waiters are served by arrival, each from its first key that has an element.** A try is the whole command, and begins only when no
-//     waiter ahead in one of its lines has been woken.
+// What must hold: **no element is dropped.** A try that has begun is awaited, also beyond the timeout. None but the first begins for a client
+// that has closed its side.
 
 import CoterieCausality
 import CoterieGateway
@@ -20,19 +14,13 @@ import NIOCore
 import Synchronization
 
 /// One blocking command, from its first try to its answer. Confined to the event loop.
-final class Waiter: @unchecked Sendable {
+final class Waiter: WaitOwner, @unchecked Sendable {
     private let call: DataCall
     private let session: PipelinedSession
     private let deadline: NIODeadline?
     /// The keys that it takes from. They are named by their indices below.
     private let sources: [ObjectKey]
-    private var places: [WaitingRoom.Place] = []
-    /// Sources that may have an element.
-    private var woken: Set<Int> = []
-    /// Those for which the try in progress was begun.
-    private var tried: Set<Int> = []
-    /// Later waiters that let this one try first.
-    private var followers: [Waiter] = []
+    private let wait: Wait
     private var lookedAt: Set<Int> = []
     /// Set while it sleeps.
     private var resume: (@Sendable (@escaping Step.Continuation) -> Void)?
@@ -40,8 +28,6 @@ final class Waiter: @unchecked Sendable {
     private var hasTimedOut = false
     /// The whole command has answered nil. From then on a source of another type is no error.
     private var hasFoundNothing = false
-    /// Whether the first try is over.
-    private(set) var hasTried = false
 
     private static let bytesOfPlace = 256
     /// In milliseconds: decades, and far from an overflow.
@@ -62,12 +48,13 @@ final class Waiter: @unchecked Sendable {
     }
 
     private init(_ call: DataCall, timeout: Int64?, on session: PipelinedSession) {
-        (self.call, self.session) = (call, session)
+        (self.call, self.session, wait) = (call, session, Wait(in: call.client.loop.waitingRoom))
         deadline = timeout.map { session.roster.eventLoop.now + .milliseconds(min($0, Self.longestTimeout)) }
         sources = call.command.keys == .firstTwo ? [call.keys[0]] : call.keys
     }
 
-    private var room: WaitingRoom { call.client.loop.waitingRoom }
+    /// Whether the first try is over.
+    var hasTried: Bool { wait.hasTried }
     private var isList: Bool { call.command.group == .list }
     /// Whether its second key is a destination.
     private var moves: Bool { call.command.keys == .firstTwo }
@@ -77,37 +64,24 @@ final class Waiter: @unchecked Sendable {
         try session.hold.take(memory)
         call.client.waiter = self
         call.client.statistics.blocked.add(1, ordering: .relaxed)
-        places = sources.enumerated().map {
-            room.enter(self, for: $1, isList: isList, source: $0, on: session.roster.eventLoop)
-        }
+        wait.enter(for: sources, isList: isList, owner: self)
+        call.client.loop.keepLooking(on: session.roster.eventLoop)
     }
 
     /// Leaves all lines.
     func end() {
-        guard !places.isEmpty else { return }
-        let left = exchange(&places, with: [])
+        guard wait.isWaiting else { return }
         (call.client.waiter, resume) = (nil, nil)
         timer.take()?.cancel()
         call.client.statistics.blocked.subtract(1, ordering: .relaxed)
         session.hold.addResults(-memory)
         if hasTried { session.excuseSilence() }
-        left.forEach(room.leave)
-        // A push to a key that is there sends no hint, so whoever has got an element wakes the next.
-        room.wakeNext(after: woken.union(tried).map { left[$0] })
-        rouseFollowers()
+        wait.leave()
     }
-
-    private func rouseFollowers() { for follower in exchange(&followers, with: []) { follower.rouse() } }
 
     // MARK: Being woken
 
-    func wake(for source: Int) {
-        expect(source)
-        rouse()
-    }
-
-    /// Notes a wake-up, on which it acts when it is roused.
-    func expect(_ source: Int) { woken.insert(source) }
+    func wake(for source: Int) { wait.wake(for: source) }
 
     /// If it sleeps, it decides anew what to do.
     func rouse() { resume.take()?({ self.advance() }) }
@@ -117,7 +91,7 @@ final class Waiter: @unchecked Sendable {
         guard resume != nil, lookedAt.insert(source).inserted else { return }
         call.client.node.perform(reading(source), from: nil) { reply in
             self.lookedAt.remove(source)
-            guard !self.places.isEmpty else { return }
+            guard self.wait.isWaiting else { return }
             // A lasting failure, such as a revoked right, is left for the try to report.
             if reply.result.failure.map({ !$0.isTransient }) ?? self.findsElements(reply) { self.wake(for: source) }
         }
@@ -135,33 +109,18 @@ final class Waiter: @unchecked Sendable {
 
     // MARK: Trying
 
-    /// Decides what to do: at the beginning, after a try that has got nothing, and after a sleep.
     private func advance() -> Step {
-        let mustEnd = !session.isReading || hasTimedOut
-        if hasTried, !session.isReading {
+        switch wait.next(isReading: session.isReading, hasTimedOut: hasTimedOut) {
+        case .abandon:
             end()
             // The commands behind it expect that it has waited, so they are dropped.
             return .end(.error(.unblocked))
+        case .timeOut: return answer(.nullArray)
+        case .sleep:
+            startTimer()
+            return .call { self.resume = $0 }
+        case .attempt: return hasTried ? .anew { self.attempt(self.call) } : attempt(call)
         }
-        if hasTried, hasTimedOut { return answer(.nullArray) }
-        if hasTried, woken.isEmpty {
-            rouseFollowers()
-            return sleep()
-        }
-        if !mustEnd, let ahead = places.compactMap(room.first).first(where: { $0 !== self && $0.isBeingServed }) {
-            ahead.followers.append(self)
-            return sleep()
-        }
-        tried = exchange(&woken, with: [])
-        return hasTried ? .anew { self.attempt(self.call) } : attempt(call)
-    }
-
-    /// Commands that have not blocked yet do not hold each other up.
-    private var isBeingServed: Bool { hasTried && !(woken.isEmpty && tried.isEmpty) }
-
-    private func sleep() -> Step {
-        startTimer()
-        return .call { self.resume = $0 }
     }
 
     private func startTimer() {
@@ -182,7 +141,7 @@ final class Waiter: @unchecked Sendable {
                 return attempt(eachOf: rest ?? [])
             case .error(RESPError(RedisUnion.Refusal.wrongType)) where hasFoundNothing:
                 // A source of another type is waited out. A destination of another type is an error.
-                guard moves else { return attempt(eachOf: rest ?? (sources.count > 1 ? tried.sorted()[...] : [])) }
+                guard moves else { return attempt(eachOf: rest ?? (sources.count > 1 ? wait.tried.sorted()[...] : [])) }
                 return .ask(reading(0)) { self.findsElements($0) ? self.answer(value) : self.endTry() }
             default: return answer(value)
             }
@@ -195,7 +154,7 @@ final class Waiter: @unchecked Sendable {
     }
 
     private func endTry() -> Step {
-        (hasTried, tried) = (true, [])
+        wait.endTry()
         return advance()
     }
 

@@ -4,11 +4,9 @@
 // the first of each line also looks at the key now and then.
 
 import CoteriePrimitives
-import CoterieRedisCommands
-import NIOCore
 
 /// Confined to its event loop.
-final class WaitingRoom {
+package final class WaitingRoom {
     /// Those who wait for a list do not stand behind those who wait for a sorted set of the same name.
     fileprivate struct LineName: Hashable {
         let key: ObjectKey
@@ -18,35 +16,40 @@ final class WaitingRoom {
     /// A link in a line, so that a waiter leaves in O(1).
     final class Place {
         fileprivate let line: LineName
-        fileprivate let waiter: Waiter
+        fileprivate let waiter: Wait
         /// Which of the waiter's keys it is.
         fileprivate let source: Int
+        /// Counts the arrivals in the room.
+        fileprivate let number: Int
         fileprivate var next: Place?
         fileprivate weak var previous: Place?
 
-        fileprivate init(_ line: LineName, _ waiter: Waiter, _ source: Int) {
-            (self.line, self.waiter, self.source) = (line, waiter, source)
+        fileprivate init(_ line: LineName, _ waiter: Wait, _ source: Int, number: Int) {
+            (self.line, self.waiter, self.source, self.number) = (line, waiter, source, number)
         }
     }
 
     private var lines: [LineName: (first: Place, last: Place)] = [:]
-    /// The lines that have not been looked after in this round.
+    /// The lines that have not been looked after in this round, the longest waiting last.
     private var round: [LineName] = []
-    private var isTicking = false
+    private var arrivals = 0
 
-    private static let tick = TimeAmount.milliseconds(500)
+    /// How often `look` is due while somebody waits.
+    package static let tick = TimeSpan.milliseconds(500)
     /// Bounds what idle waiters cost. With more keys than this, a lost hint takes longer to make up for.
-    static let looksPerTick = 128
+    package static let looksPerTick = 128
 
-    var isEmpty: Bool { lines.isEmpty }
+    package init() {}
 
-    func enter(_ waiter: Waiter, for key: ObjectKey, isList: Bool, source: Int, on loop: any EventLoop) -> Place {
-        let place = Place(LineName(key: key, isList: isList), waiter, source)
+    package var isEmpty: Bool { lines.isEmpty }
+
+    func enter(_ waiter: Wait, for key: ObjectKey, isList: Bool, source: Int) -> Place {
+        arrivals += 1
+        let place = Place(LineName(key: key, isList: isList), waiter, source, number: arrivals)
         let line = lines[place.line]
         place.previous = line?.last
         line?.last.next = place
         lines[place.line] = (line?.first ?? place, place)
-        keepTicking(on: loop)
         return place
     }
 
@@ -63,10 +66,10 @@ final class WaitingRoom {
     }
 
     /// The first of the line that this place is in.
-    func first(at place: Place) -> Waiter? { lines[place.line]?.first.waiter }
+    func first(at place: Place) -> Wait? { lines[place.line]?.first.waiter }
 
     /// One command or transaction has created these keys.
-    func hint(_ keys: [ObjectKey]) {
+    package func hint(_ keys: [ObjectKey]) {
         wake(keys.flatMap { [LineName(key: $0, isList: true), LineName(key: $0, isList: false)] })
     }
 
@@ -77,26 +80,17 @@ final class WaitingRoom {
     private func wake(_ names: [LineName]) {
         let firsts = names.compactMap { lines[$0]?.first }
         for first in firsts { first.waiter.expect(first.source) }
-        for first in firsts { first.waiter.rouse() }
+        for first in firsts { first.waiter.owner?.rouse() }
     }
 
-    private func keepTicking(on loop: any EventLoop) {
-        guard !isTicking else { return }
-        isTicking = true
-        loop.assumeIsolated().scheduleTask(in: Self.tick) {
-            self.isTicking = false
-            self.look()
-            if !self.isEmpty { self.keepTicking(on: loop) }
-        }
-    }
-
-    private func look() {
+    /// Has the first of some lines look at its key.
+    package func look() {
         while let line = round.last, lines[line] == nil { round.removeLast() }
-        if round.isEmpty { round = Array(lines.keys) }
+        if round.isEmpty { round = lines.sorted { $0.value.first.number > $1.value.first.number }.map(\.key) }
         var looks = 0
         while looks < Self.looksPerTick, let line = round.popLast() {
             guard let first = lines[line]?.first else { continue }
-            first.waiter.look(at: first.source)
+            first.waiter.owner?.look(at: first.source)
             looks += 1
         }
     }
