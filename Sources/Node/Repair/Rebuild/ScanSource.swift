@@ -28,6 +28,8 @@ struct ScanInProgress {
     let next: ByteBuffer?
     /// `ReplicaClocks.rebuilds` at the beginning. What is lost later is not vouched for.
     let rebuilds: Int
+    /// Whether the source served at the beginning. A rebuild that ends meanwhile may drop what the batch has already read.
+    let wasServing: Bool
 }
 
 /// Answers scans.
@@ -78,7 +80,7 @@ final class ScanSource: RepairPart {
             ScanInProgress(
                 scan: scan, from: member, clock: clock, acceptor: isFirst ? replica.acceptors[scan.group] : nil,
                 round: view.rounds.current, keys: keys[...], next: next,
-                rebuilds: clocks.rebuilds), &effects)
+                rebuilds: clocks.rebuilds, wasServing: service == .serving), &effects)
     }
 
     /// Fills the batch whatever the budget owes by then: smaller batches would cost more for each object.
@@ -124,7 +126,7 @@ final class ScanSource: RepairPart {
         var reply = ScanReply(
             exchange: progress.scan.exchange, epoch: layout.epoch, round: progress.round,
             status: .batch(progress.items, next: next, clock: progress.clock),
-            hasLosses: clocks.hasLosses(in: group), isRefilled: service != .serving)
+            hasLosses: clocks.hasLosses(in: group), isRefilled: !progress.wasServing || service != .serving)
         // A rebuild asks only whether there is a record.
         reply.acceptor = progress.acceptor.map { progress.scan.attempt != 0 ? $0 : AcceptorRecord() }
         if progress.scan.attempt != 0 {
