@@ -49,25 +49,25 @@ class Check:
 
 # Many sessions at nodes that are slow to wake, so that writes travel in batches.
 BATCHES = "--with 'wake=2000 sessions=24 keys=40 mix=get,blindPut,put,update,delete'"
-# Options and numbers of seeds. Past bugs are checked only with at least the seeds of their FixedSwarm.
+# The FixedSwarm with the same options has the number of seeds.
 SWARMS = {
-    "plain": ("", 1500),
-    "layouts": ("--layouts", 800),
-    "members": ("--layouts --members", 1200),
-    "small-disks": ("--small-disks", 500),
-    "bad-disks": ("--two-bad-disks", 1000),
-    "bad-disks-layouts": ("--two-bad-disks --layouts", 500),
-    "embedded": ("--embedded", 700),
-    "embedded-layouts": ("--embedded --layouts", 350),
-    "batches": (BATCHES, 600),
-    "batches-layouts": (f"{BATCHES} --layouts", 200),
-    "ordered": ("--ordered", 1000),
-    "ordered-layouts": ("--ordered --layouts", 500),
-    "ordered-members": ("--ordered --layouts --members", 500),
-    "ordered-bad-disks": ("--ordered --two-bad-disks", 400),
-    "ordered-small-disks": ("--ordered --small-disks", 100),
-    "transactions": ("--transactions", 200),
-    "transactions-members": ("--transactions --layouts --members", 100),
+    "plain": "",
+    "layouts": "--layouts",
+    "members": "--layouts --members",
+    "small-disks": "--small-disks",
+    "bad-disks": "--two-bad-disks",
+    "bad-disks-layouts": "--two-bad-disks --layouts",
+    "embedded": "--embedded",
+    "embedded-layouts": "--embedded --layouts",
+    "batches": BATCHES,
+    "batches-layouts": f"{BATCHES} --layouts",
+    "ordered": "--ordered",
+    "ordered-layouts": "--ordered --layouts",
+    "ordered-members": "--ordered --layouts --members",
+    "ordered-bad-disks": "--ordered --two-bad-disks",
+    "ordered-small-disks": "--ordered --small-disks",
+    "transactions": "--transactions",
+    "transactions-members": "--transactions --layouts --members",
 }
 LONG_SWARMS = {
     "plain": "",
@@ -110,8 +110,8 @@ def simulator() -> list[Check]:
         "canaries": "canaries",
         "laws": f"laws --from {FIRST_SEED}",
     }
-    for name, (options, seeds) in SWARMS.items():
-        runs[name] = f"swarm --from {FIRST_SEED} --seeds {seeds * SEEDS_FACTOR} {options}"
+    for name, options in SWARMS.items():
+        runs[name] = f"swarm --from {FIRST_SEED} --fixed {SEEDS_FACTOR} {options}"
     return [Check(f"sim/{name}", f"{COTERIE} sim {words}", Kind.COMPUTES) for name, words in runs.items()]
 
 

@@ -134,7 +134,9 @@ enum Rules {
             found.append("\(from) -> CoterieRedisTypes")
         }
         for module in pureModules {
-            for to in (manifest.arrows[module] ?? []).subtracting(pureModules).subtracting(harmless).sorted() {
+            for to in (manifest.arrows[module] ?? []).subtracting(pureModules).subtracting(harmless).sorted()
+            // The simulator runs production's Lua interpreter, which is deterministic without its limit of CPU time.
+            where (module, to) != ("CoterieSimulation", "CoterieScripting") {
                 found.append("\(module) -> \(to)")
             }
         }

@@ -45,7 +45,7 @@ import Testing
         world.begin()
         let start = world.stageBegan
         world.run(for: .seconds(4))
-        world.perform(.kill(m(5), downFor: .seconds(12)))
+        world.faults.perform(.kill(m(5), downFor: .seconds(12)))
         world.run(for: .milliseconds(11_900))
         var outcome = Outcome()
         outcome.mostHints = world.nodes.reduce(0) { $0 + ($1.machine?.hintsWaiting ?? 0) }

@@ -9,7 +9,13 @@ import Testing
 
 @Suite struct CanaryTests {
     /// The quick ones; `coterie sim canaries`, which `make sim` runs, looks for all of them in the optimised build.
-    @Test(arguments: ["droppedSibling", "doubledWrite", "unrankedPut", "distantAnswer", "laggingListing"])
+    @Test(arguments: [
+        "droppedSibling", "doubledWrite", "unrankedPut", "distantAnswer", "laggingListing", "staleEntry",
+        "missingEntry", "laggingCount",
+        "repeatedScript", "lostWakeUp", "returningLoser", "earlyRetirement", "mintersZone", "distantMinter",
+        "foreignDirectory",
+        "identityPerLostRecord", "slowRestoration", "rebuildInOldRound", "forgottenDeletes", "droppedOldHints",
+    ])
     func aPlantedBugIsFound(_ name: String) throws {
         let bug = try #require(PlantedBug.all.first { $0.name == name })
         #expect(try bug.firstSeed() != nil, "\(name) was not found in \(bug.seeds) seeds")
@@ -27,8 +33,8 @@ import Testing
         for bug in PlantedBug.all {
             let row = text.split(separator: "\n").first { $0.hasPrefix("| \(bug.name) |") }
             #expect(
-                row?.hasSuffix("| \(bug.seeds) |") == true,
-                "simulator.md shall tell \(bug.seeds) seeds for \(bug.name)"
+                row?.hasSuffix("| \(bug.workload) | \(bug.seeds) |") == true,
+                "simulator.md shall tell \(bug.workload) and \(bug.seeds) seeds for \(bug.name)"
             )
         }
     }

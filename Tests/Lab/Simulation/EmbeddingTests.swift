@@ -30,7 +30,7 @@ import Testing
     /// Nodes that remember one key with notes took a tick of eight seconds for each, and the run's time was over before the last.
     private func planWithRoomForOneNote() -> RunPlan {
         var options = SimulationRun.Options()
-        options.isEmbedded = true
+        (options.isEmbedded, options.drawsSides) = (true, false)
         var plan = RunPlan(seed: 384_813_880_439, options: options)
         plan.workload.ordered = .off
         return plan

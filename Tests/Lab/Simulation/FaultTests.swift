@@ -23,13 +23,13 @@ import Testing
     }
 
     private func finish(_ world: World) {
-        while world.step() {}
+        world.run()
         expectOK(world.report())
     }
 
     @Test func aKilledNodeIsGoneAndComesBackWithWhatItHad() throws {
         let world = try world()
-        world.perform(.kill(m(2), downFor: .milliseconds(30)))
+        world.faults.perform(.kill(m(2), downFor: .milliseconds(30)))
         #expect(world.node(m(2))?.machine == nil)
         #expect(world.run { world.node(m(2))?.isServing == true })
         #expect(try #require(world.node(m(2))?.engine?.statistics.keys) > 0)
@@ -42,25 +42,25 @@ import Testing
             $0.replication.durability = .os
             $0.faults.kinds = [.powerLoss]
         }
-        let disk = try #require(world.node(m(1))?.disk)
+        let disk = try #require(world.node(m(1))?.drive.disk)
         let files = try disk.list()
         let unsynced = try files.contains { try disk.size(of: $0) > UInt64(disk.fsyncedLength(of: $0)) }
         #expect(unsynced)
-        world.perform(.powerLoss(m(1), downFor: .milliseconds(10)))
+        world.faults.perform(.powerLoss(m(1), downFor: .milliseconds(10)))
         #expect(disk.operations.crashes == 1)
         finish(world)
     }
 
     @Test func aBlackoutTakesAllNodesAndNothingAcknowledged() throws {
         let world = try world { $0.faults.kinds = [.blackout] }
-        world.perform(.blackout(downFor: .milliseconds(50)))
+        world.faults.perform(.blackout(downFor: .milliseconds(50)))
         #expect(world.nodes.allSatisfy { $0.state == .down })
         finish(world)
     }
 
     @Test func aNodeThatIsToldToStopFinishesWhatItHas() throws {
         let world = try world()
-        world.perform(.stop(m(3), downFor: .milliseconds(20)))
+        world.faults.perform(.stop(m(3), downFor: .milliseconds(20)))
         #expect(world.run { world.node(m(3))?.state == .down })
         #expect(world.probes[.gracefulStop] == 1)
         finish(world)
@@ -68,7 +68,7 @@ import Testing
 
     @Test func aPausedNodeHandlesNothingAndKeepsItsConnections() throws {
         let world = try world()
-        world.perform(.pause(m(2), during: .milliseconds(40)))
+        world.faults.perform(.pause(m(2), during: .milliseconds(40)))
         let ticks = world.node(m(2))?.ticks
         world.run(for: .milliseconds(35))
         #expect(world.node(m(2))?.ticks == ticks)
@@ -80,7 +80,7 @@ import Testing
 
     @Test func aWipedNodeServesAgainOnlyWhenItIsRefilled() throws {
         let world = try world { $0.faults.losses = .inTurn }
-        world.perform(.wipe(m(1), downFor: .milliseconds(5)))
+        world.faults.perform(.wipe(m(1), downFor: .milliseconds(5)))
         #expect(world.node(m(1))?.isIncomplete == true)
         #expect(world.run { world.node(m(1))?.isServing == true })
         #expect(world.probes[.quarantined] >= 1)
@@ -94,28 +94,29 @@ import Testing
         let (one, others): ([ProcessName], [ProcessName]) = (
             [.member(m(1))], [.member(m(2)), .member(m(3)), .client(0), .client(1)]
         )
-        world.perform(.partition(one, others, breaks: false, during: .milliseconds(3_000)))
+        world.faults.perform(.partition(one, others, breaks: false, during: .milliseconds(3_000)))
         world.run(for: .milliseconds(2_500))
         #expect(world.probes[.peerSuspected] > 0)
-        #expect(world.links.isCut(0, 1) && world.links.isCut(1, 0))
+        #expect(world.network.links.isCut(0, 1) && world.network.links.isCut(1, 0))
         world.run(for: .milliseconds(1_000))
-        #expect(!world.links.isCut(0, 1))
+        #expect(!world.network.links.isCut(0, 1))
         finish(world)
     }
 
     @Test func anAsymmetricCutStopsOneDirectionOnly() throws {
         let world = try world()
-        world.perform(.cut(from: [.member(m(1))], to: [.member(m(2))], breaks: false, during: .milliseconds(500)))
-        #expect(world.links.isCut(0, 1))
-        #expect(!world.links.isCut(1, 0))
+        world.faults.perform(
+            .cut(from: [.member(m(1))], to: [.member(m(2))], breaks: false, during: .milliseconds(500)))
+        #expect(world.network.links.isCut(0, 1))
+        #expect(!world.network.links.isCut(1, 0))
         finish(world)
-        #expect(!world.links.isCut(0, 1))
+        #expect(!world.network.links.isCut(0, 1))
     }
 
     @Test func aBrokenConnectionIsSeenByBothEndsAndMadeAnew() throws {
         let world = try world()
         let before = world.statistics.connections
-        world.perform(.breakConnection(.member(m(1)), .member(m(2))))
+        world.faults.perform(.breakConnection(.member(m(1)), .member(m(2))))
         #expect(world.statistics.breaks == 1)
         #expect(world.run { world.statistics.connections >= before + 2 })
         #expect(world.allMembersAreConnected)
@@ -124,20 +125,20 @@ import Testing
 
     @Test func aSlowLinkDelaysWhatPasses() throws {
         let world = try world()
-        let usual = world.delay(from: 0, to: 1)
-        world.perform(
+        let usual = world.network.delay(from: 0, to: 1)
+        world.faults.perform(
             .slowLink(
                 from: .member(m(1)), to: .member(m(2)), factor: 1_000, bytesPerSecond: 0, during: .milliseconds(100)))
-        #expect(world.delay(from: 0, to: 1) > usual * 10)
+        #expect(world.network.delay(from: 0, to: 1) > usual * 10)
         finish(world)
-        #expect(world.delay(from: 0, to: 1) < 50_000_000)
+        #expect(world.network.delay(from: 0, to: 1) < 50_000_000)
     }
 
     @Test func datagramsAreLostRepeatedAndOvertaken() throws {
         let world = try world()
         let plan = DatagramPlan(lost: 200, repeated: 200, overtaken: 200)
         for (one, other) in [(1, 2), (2, 1), (2, 3), (3, 2), (1, 3), (3, 1)] as [(UInt32, UInt32)] {
-            world.perform(.datagrams(.member(m(one)), .member(m(other)), plan, during: .milliseconds(200)))
+            world.faults.perform(.datagrams(.member(m(one)), .member(m(other)), plan, during: .milliseconds(200)))
         }
         finish(world)
         for probe in [Probe.datagramLost, .datagramRepeated, .datagramOvertaken] { #expect(world.probes[probe] > 0) }
@@ -146,11 +147,11 @@ import Testing
     @Test func aClockJumpsAndAnotherRunsAway() throws {
         let world = try world()
         let before = world.nodes[0].clock.now(at: world.now)
-        world.perform(.clockJump(.member(m(1)), .seconds(3_600)))
+        world.faults.perform(.clockJump(.member(m(1)), .seconds(3_600)))
         let after = world.nodes[0].clock.now(at: world.now)
         #expect(after.wall.milliseconds - before.wall.milliseconds == 3_600_000)
         #expect(after.monotonic == before.monotonic)
-        world.perform(.clockDrift(.client(0), 100_000))
+        world.faults.perform(.clockDrift(.client(0), 100_000))
         #expect(world.clients[0].clock.drift == 100_000)
         finish(world)
     }
@@ -158,7 +159,7 @@ import Testing
     @Test func aSlowDiskHoldsAcknowledgementsBack() throws {
         let world = try world()
         for member in 1 ... 3 as ClosedRange<UInt32> {
-            world.perform(.slowDisk(m(member), factor: 1_000, during: .milliseconds(300)))
+            world.faults.perform(.slowDisk(m(member), factor: 1_000, during: .milliseconds(300)))
         }
         let work = world.statistics.diskWork
         world.run(for: .milliseconds(50))
@@ -168,7 +169,7 @@ import Testing
 
     @Test func aFullDiskRefusesWritesUntilThereIsRoom() throws {
         let world = try world()
-        world.perform(.fullDisk(m(1), room: 100, during: .milliseconds(200)))
+        world.faults.perform(.fullDisk(m(1), room: 100, during: .milliseconds(200)))
         finish(world)
         #expect(world.probes[.diskFull] > 0)
         #expect(world.probes[.writableAgain] > 0)
@@ -177,7 +178,7 @@ import Testing
     @Test(arguments: [FaultKind.failingFsyncs, .failingAppends])
     func aDiskThatFailsIsOpenedAnewByItsOperator(_ kind: FaultKind) throws {
         let world = try world { $0.faults.kinds = [kind] }
-        world.perform(
+        world.faults.perform(
             kind == .failingFsyncs
                 ? .failingFsyncs(m(1), permille: 1_000, during: .milliseconds(10))
                 : .failingAppends(m(1), permille: 1_000, during: .milliseconds(10)))
@@ -192,7 +193,7 @@ import Testing
             $0.storage.recentBytes = 0
             $0.faults.losses = .only([MemberNumber(1)])
         }
-        world.perform(.failingReads(m(1), permille: 1_000, during: .milliseconds(20)))
+        world.faults.perform(.failingReads(m(1), permille: 1_000, during: .milliseconds(20)))
         finish(world)
         #expect(world.probes[.corruptRecord] > 0)
         #expect(world.probes[.identityRenewed] > 0)
@@ -203,8 +204,8 @@ import Testing
             $0.faults.losses = .only([MemberNumber(1)])
             $0.faults.kinds = [.rot, .kill]
         }
-        for file in 0 ..< 40 { world.perform(.rot(m(1), file: file)) }
-        world.perform(.kill(m(1), downFor: .milliseconds(5)))
+        for file in 0 ..< 40 { world.faults.perform(.rot(m(1), file: file)) }
+        world.faults.perform(.kill(m(1), downFor: .milliseconds(5)))
         finish(world)
         let reached = [Probe.corruptRecord, .doubtfulStore, .rottenMetadata, .tornTailCut].map { world.probes[$0] }
         #expect(reached.contains { $0 > 0 })
@@ -212,8 +213,8 @@ import Testing
 
     @Test func aClientThatDiesLeavesItsRequestsOpen() throws {
         let world = try world()
-        _ = world.run { world.sessions.contains { $0.client == 0 && $0.call != nil } }
-        world.perform(.clientRestart(0))
+        world.run { world.clients[0].hasCalls }
+        world.faults.perform(.clientRestart(0))
         #expect(world.clients[0].life == 2)
         finish(world)
         #expect(world.history.records.contains { $0.outcome == .open })

@@ -7,7 +7,8 @@ import Testing
 
 @Suite struct FixedSwarmTests {
     /// The release build that runs the whole swarms has neither assertions nor the watch on overlapping accesses.
-    @Test(arguments: FixedSwarm.all.indices) func theFirstSeedsHoldUnderAssertions(swarm: Int) throws {
+    @Test(arguments: FixedSwarm.all.indices.filter { !FixedSwarm.all[$0].regressions.isEmpty })
+    func theFirstSeedsHoldUnderAssertions(swarm: Int) throws {
         var options = FixedSwarm.all[swarm].options
         options.checkEvery = 64
         for seed in 1 ... UInt64(10 * seedsFactor) {
@@ -16,7 +17,7 @@ import Testing
     }
 
     @Test func eachSwarmAndEachOfItsBugsIsListedOnce() {
-        #expect(Set(FixedSwarm.all.map(\.options)).count == FixedSwarm.all.count)
+        #expect(Set(FixedSwarm.all.map { "\($0.options) \($0.changes)" }).count == FixedSwarm.all.count)
         for swarm in FixedSwarm.all { #expect(Set(swarm.regressions.map(\.bug)).count == swarm.regressions.count) }
     }
 

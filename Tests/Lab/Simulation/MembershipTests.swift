@@ -30,7 +30,7 @@ import Testing
     }
 
     private func finish(_ world: World) {
-        while world.step() {}
+        world.run()
         expectOK(world.report())
     }
 
@@ -41,7 +41,7 @@ import Testing
             world.run(for: .seconds(5))
             #expect(world.allMembersAreAlive)
             let began = world.now
-            world.perform(.kill(m(2), downFor: .seconds(45)))
+            world.faults.perform(.kill(m(2), downFor: .seconds(45)))
             #expect(world.run { world.isSeen(m(2), .suspect) })
             // Everybody's own connection broke: nobody waits for a probe.
             #expect(seconds(world, since: began) < 1.5, "suspect after \(seconds(world, since: began)) s")
@@ -58,7 +58,7 @@ import Testing
             let world = try world(5, for: .seconds(120), seed: seed)
             world.run(for: .seconds(5))
             let began = world.now
-            world.perform(.pause(m(4), during: .seconds(90)))
+            world.faults.perform(.pause(m(4), during: .seconds(90)))
             #expect(world.run { world.isSeen(m(4), .dead) })
             #expect(world.statistics.breaks == 0)
             #expect(seconds(world, since: began) < 12, "dead after \(seconds(world, since: began)) s")
@@ -69,7 +69,7 @@ import Testing
     @Test func aPausedNodeIsSuspectedAndRefutesWhenItGoesOn() throws {
         let world = try world(5, for: .seconds(60))
         world.run(for: .seconds(5))
-        world.perform(.pause(m(3), during: .milliseconds(4_000)))
+        world.faults.perform(.pause(m(3), during: .milliseconds(4_000)))
         world.run(for: .milliseconds(3_900))
         #expect(world.isSeen(m(3), .suspect))
         world.run(for: .milliseconds(1_100))
@@ -85,7 +85,7 @@ import Testing
     func aLinkThatIsCutOneWayMakesNobodyDead(_ breaks: Bool) throws {
         let world = try world(5, for: .seconds(120))
         world.run(for: .seconds(5))
-        world.perform(.cut(from: [.member(m(1))], to: [.member(m(2))], breaks: breaks, during: .seconds(100)))
+        world.faults.perform(.cut(from: [.member(m(1))], to: [.member(m(2))], breaks: breaks, during: .seconds(100)))
         world.run(for: .seconds(95))
         for member in 1 ... 5 as ClosedRange<UInt32> { #expect(world.isSeen(m(member), .alive), "\(member)") }
         #expect(world.probes[.peerDead] == 0)
@@ -102,7 +102,7 @@ import Testing
             let lossy = DatagramPlan(lost: 200, repeated: 0, overtaken: 0)
             for one in 1 ... 10 as ClosedRange<UInt32> {
                 for other in 1 ... 10 as ClosedRange<UInt32> where one != other {
-                    world.perform(.datagrams(.member(m(one)), .member(m(other)), lossy, during: .seconds(300)))
+                    world.faults.perform(.datagrams(.member(m(one)), .member(m(other)), lossy, during: .seconds(300)))
                 }
             }
             world.run(for: .seconds(299))
@@ -123,7 +123,7 @@ import Testing
     @Test func whoWasAwayForAnHourIsTakenBack() throws {
         let world = try world(5, for: .seconds(3_700))
         world.run(for: .seconds(5))
-        world.perform(.kill(m(5), downFor: .seconds(3_600)))
+        world.faults.perform(.kill(m(5), downFor: .seconds(3_600)))
         world.run(for: .seconds(3_590))
         #expect(world.isSeen(m(5), .dead))
         let due = world.now + 10_000_000_000
@@ -141,7 +141,7 @@ import Testing
         let (one, other): ([ProcessName], [ProcessName]) = (
             [.member(m(1)), .member(m(2))], [.member(m(3)), .member(m(4)), .member(m(5))]
         )
-        world.perform(.partition(one, other, breaks: false, during: .seconds(3_600)))
+        world.faults.perform(.partition(one, other, breaks: false, during: .seconds(3_600)))
         world.run(for: .seconds(3_599))
         #expect(claims(of: world, at: 1).count { $0 == .dead } == 3)
         #expect(claims(of: world, at: 4).count { $0 == .dead } == 2)
@@ -155,7 +155,7 @@ import Testing
         let world = try world(4, for: .seconds(60))
         world.run(for: .seconds(5))
         let began = world.now
-        world.perform(.stop(m(2), downFor: .seconds(30)))
+        world.faults.perform(.stop(m(2), downFor: .seconds(30)))
         #expect(world.run { world.isSeen(m(2), .dead) })
         #expect(seconds(world, since: began) < 0.1)
         finish(world)

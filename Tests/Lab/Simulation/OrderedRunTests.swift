@@ -9,7 +9,7 @@ import Testing
 @Suite struct OrderedRunTests {
     private func plan(_ seed: UInt64, _ choose: (inout SimulationRun.Options) -> Void = { _ in }) -> RunPlan {
         var options = SimulationRun.Options()
-        (options.isOrdered, options.checkEvery) = (true, 64)
+        (options.isOrdered, options.checkEvery, options.drawsSides) = (true, 64, false)
         choose(&options)
         return RunPlan(seed: seed, options: options)
     }
@@ -49,9 +49,10 @@ import Testing
     func aLimitExcusesOnlyTheOrder(_ probe: Probe, isMixed: Bool) throws {
         let world = try World(plan(1))
         world.probes.reach(probe)
-        let found = [Checker.linearizability, .lostWrites].map { (Violation($0, key: nil, records: [], ""), isMixed) }
+        let found = [Checker.linearizability, .lostWrites].map { Violation($0, "") }
+        let kept = OrderingLimits.excusing(found, in: world, isMixed: isMixed) { $0.checker == .linearizability }
         let isExcused = probe == .adoptedBlindly ? isMixed : probe != .orderedCommand
-        #expect(world.withoutExempt(found).map(\.checker) == (isExcused ? [] : [.linearizability]) + [.lostWrites])
+        #expect(kept.map(\.checker) == (isExcused ? [] : [.linearizability]) + [.lostWrites])
         #expect(world.statistics.exempt == (isExcused ? 1 : 0))
     }
 }

@@ -17,7 +17,7 @@ import Testing
         let world = try World(plan)
         world.begin()
         happens(world)
-        while world.step() {}
+        world.run()
         return world.report()
     }
 
@@ -31,8 +31,8 @@ import Testing
         plan.faults.losses = .only([m(1), m(2)])
         let report = try report(plan) { world in
             world.run(for: .milliseconds(20))
-            world.perform(.wipe(m(1), downFor: .milliseconds(1)))
-            world.perform(.wipe(m(2), downFor: .milliseconds(1)))
+            world.faults.perform(.wipe(m(1), downFor: .milliseconds(1)))
+            world.faults.perform(.wipe(m(2), downFor: .milliseconds(1)))
         }
         #expect(report.outcome == .ok, "\(report)")
     }
@@ -45,12 +45,12 @@ import Testing
         plan.transitions.interval = .milliseconds(5)
         let world = try World(plan)
         world.begin()
-        #expect(world.run { !world.newest.moves.isEmpty })
+        #expect(world.run { !world.layouts.newest.moves.isEmpty })
         for node in world.nodes.prefix(3) {
             node.machine?.control.handle(.votesLost, node.clock.now(at: world.now), &node.effects)
         }
-        while world.step() {}
-        #expect(world.isEqual && world.newest.moves.isEmpty)
+        world.run()
+        #expect(world.settling.isEqual && world.layouts.newest.moves.isEmpty)
         let report = world.report()
         #expect(report.outcome == .ok, "\(report)")
     }
@@ -71,12 +71,7 @@ import Testing
         var plan = RunPlan.small()
         plan.bounds.liveness = .seconds(60)
         let report = try report(plan) { world in
-            while world.listings.left == nil, world.step() {}
-            let page = ListPage(
-                exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(0), n: 1),
-                question: .buckets(type: ByteBuffer()), maxItems: 1)
-            world.listings.asked[ReplyToken(rawValue: .max)] = Listings.Asked(
-                page: page, node: 0, isOfAll: true, since: 0)
+            world.workload(Listings.self)?.isAsking = true
         }
         #expect(report.outcome == .liveness(.unlisted))
         #expect(report.verdict == .liveness(["the bucket default/b cannot be listed"]))
@@ -84,15 +79,16 @@ import Testing
 
     /// One owner has dropped a key, and no key has been read yet.
     @Test func onlyKeysThatDifferAreNamed() throws {
-        let world = try World(.small())
-        while world.step() {}
-        let key = try #require(world.keys.indices.first { !world.object($0, at: world.nodes[0]).siblings.isEmpty })
-        let removal = Change(group: world.place(of: key)!.group, key: world.keys[key].bytes, action: .remove)
+        var plan = RunPlan.small()
+        plan.workload.mix.keep([.blindPut])
+        let world = try World(plan)
+        world.run { world.stage == .healing }
+        world.run { world.keys.indices.allSatisfy(world.keys.isTheSameEverywhere) && world.settling.hintsAreGone }
+        let key = try #require(world.keys.indices.first { !world.keys.object($0, at: world.nodes[0]).siblings.isEmpty })
+        let removal = Change(group: world.keys.place(of: key)!.group, key: world.keys[key].bytes, action: .remove)
         try world.nodes[0].engine?.apply(Batch([removal]))
-        world.convergence = ConvergenceState(pending: Array(world.keys.indices))
-        world.finish(stuck: true)
-        let pending = world.pending.filter { !$0.contains("has markers") }
-        try #require(pending.count == 2, "\(world.pending)")
+        let pending = world.settling.describe(Array(world.keys.indices))
+        try #require(pending.count == 2, "\(pending)")
         #expect(pending[0].hasPrefix("\(world.keys[key]) is not the same everywhere: "))
         #expect(pending[1].hasSuffix("have not been read: \(world.keys.count - 1)"))
     }
@@ -102,8 +98,8 @@ import Testing
         var plan = RunPlan.small()
         plan.bounds.liveness = .seconds(60)
         let report = try report(plan) { world in
-            while world.stage != .converging, world.step() {}
-            let group = world.place(of: 0)!.group
+            world.run { world.stage == .converging }
+            let group = world.keys.place(of: 0)!.group
             var phantom = PartitionClock()
             _ = phantom.add(Dot(ReplicaID(member: m(9), incarnation: Incarnation(nonce: 1)), 1))
             world.nodes[0].machine?.replica.store.clocks.update(group) { $0.adopt(phantom) }
@@ -117,7 +113,7 @@ import Testing
         plan.bounds.liveness = .seconds(60)
         let report = try report(plan) { world in
             while world.stage != .over {
-                _ = world.send(.layoutRequest(LayoutRequest(epoch: world.newest.epoch)), from: world.nodes[0], to: 1)
+                _ = world.nodes[0].peers.send(.layoutRequest(LayoutRequest(epoch: world.layouts.newest.epoch)), to: 1)
                 world.run(for: .seconds(1))
             }
         }

@@ -50,7 +50,7 @@ import Testing
         world.begin()
         let start = world.stageBegan
         world.run(for: .seconds(6))
-        for member in 1 ... 3 as ClosedRange<UInt32> { world.perform(.pause(m(member), during: .seconds(4))) }
+        for member in 1 ... 3 as ClosedRange<UInt32> { world.faults.perform(.pause(m(member), during: .seconds(4))) }
         var outcome = Outcome()
         world.run(for: .seconds(4))
         for _ in 0 ..< 15 {
@@ -89,7 +89,7 @@ import Testing
         #expect(world.counted(\.expired) > 100)
         #expect(world.counted(\.hedgedReads) < 100, "a node that is behind takes nobody else for late")
         #expect(world.history.records.contains { $0.code == .overloaded })
-        while world.step() {}
+        world.run()
         expectOK(world.report())
         return recovered
     }

@@ -31,6 +31,7 @@ import Testing
             changes.mix = Set(PlanChanges.OperationKind.allCases.filter { _ in draws.chance(1, in: 2) })
         }
         if draws.chance(1, in: 3) { changes.types = ["default"] }
+        if draws.chance(1, in: 3) { changes.workloads = Set(WorkloadKind.sides.filter { _ in draws.chance(1, in: 3) }) }
         changes.usual = Set(PlanChanges.Part.allCases.filter { _ in draws.chance(1, in: 3) })
         return changes
     }

@@ -68,7 +68,7 @@ import Testing
         world.begin()
         let start = world.stageBegan
         world.run(for: .seconds(3))
-        world.perform(trouble.fault(among: nodes, during: .seconds(14)))
+        world.faults.perform(trouble.fault(among: nodes, during: .seconds(14)))
         world.run(for: .seconds(22))
         // From its fifth second on; and while the member catches up.
         for stretch in [world.stretch(7, 17, since: start), world.stretch(17, 22, since: start)] {

@@ -15,6 +15,6 @@ import Testing
     }
 
     @Test func aStoreThatIgnoresFreeSpaceIsFound() throws {
-        #expect(try PlantedBug.ignoredFreeSpace.firstSeed() != nil)
+        #expect(try PlantedBug.all.first { $0.name == "ignoredFreeSpace" }?.firstSeed() != nil)
     }
 }

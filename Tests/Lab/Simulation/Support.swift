@@ -18,24 +18,8 @@ extension RunPlan {
 }
 
 extension World {
-    /// Steps until the workload has begun.
-    func begin() {
-        while stage == .bootstrap, step() {}
-    }
-
-    /// Steps until the condition holds; false where the run is over before.
-    func run(until isSo: () -> Bool) -> Bool {
-        while !isSo() {
-            guard step() else { return isSo() }
-        }
-        return true
-    }
-
-    /// Steps through so much virtual time.
-    func run(for span: TimeSpan) {
-        let end = now + span.nanoseconds
-        while let next = queue.earliest, next <= end, step() {}
-    }
+    /// Steps until the workloads have begun.
+    func begin() { run { stage >= .safety } }
 }
 
 func m(_ number: UInt32) -> MemberNumber { MemberNumber(number) }

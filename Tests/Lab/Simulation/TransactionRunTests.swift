@@ -11,14 +11,14 @@ import Testing
 @Suite struct TransactionRunTests {
     private func plan(_ seed: UInt64, _ choose: (inout SimulationRun.Options) -> Void = { _ in }) -> RunPlan {
         var options = SimulationRun.Options()
-        (options.hasTransactions, options.checkEvery) = (true, 64)
+        (options.hasTransactions, options.checkEvery, options.drawsSides) = (true, 64, false)
         choose(&options)
         return RunPlan(seed: seed, options: options)
     }
 
     @Test(arguments: [false, true]) func transactionsHaveOneOrderUnderFaults(changesLayouts: Bool) throws {
         var probes = ProbeCounts()
-        for seed in 1 ... UInt64(10 * seedsFactor) {
+        for seed in 1 ... UInt64(25 * seedsFactor) {
             let report = try SimulationRun(plan: plan(seed) { $0.changesLayouts = changesLayouts }).run()
             expectOKUnlessRefillIsAwaited(report)
             probes += report.probes
@@ -43,9 +43,11 @@ import Testing
         plan.workload.transactions = TransactionPlan()
         plan.workload.transactions?.families = [.list]
         let world = try World(plan)
-        while world.step() {}
-        let place = try #require(world.place(of: 0))
-        let objects = world.keys.indices.map { (key: world.keys[$0], object: world.object($0, at: place.owners[0])) }
+        world.run()
+        let place = try #require(world.keys.place(of: 0))
+        let objects = world.keys.indices.map {
+            (key: world.keys[$0], object: world.keys.object($0, at: place.owners[0]))
+        }
         func faults(without key: ObjectKey?) -> [String] {
             PageAudit(objects.filter { $0.key != key }, in: place.group.partition).violations.map(\.text)
         }

@@ -1,4 +1,4 @@
-// The change feed, rule by rule (docs/internals/change-feed.md). `FeedRunTests` has it under random faults.
+// The change feed, rule by rule (docs/internals/change-feed.md). The simulator has it under random faults.
 
 import CoterieCausality
 import CoteriePrimitives

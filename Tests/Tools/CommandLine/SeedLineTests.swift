@@ -11,7 +11,7 @@ import Testing
         var options = SimulationRun.Options()
         options.operations = 40
         let line = SeedLine(try SimulationRun(seed: 3, options: options).run(), nanoseconds: 1_234_567)
-        try #require(line.statistics.faults.count > 1 && !line.probes.byName.isEmpty)
+        try #require(line.statistics.faults.count > 1 && !line.workloads.isEmpty && !line.probes.byName.isEmpty)
         return line
     }
 

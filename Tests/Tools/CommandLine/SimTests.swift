@@ -19,6 +19,7 @@ import Testing
         let ranTwice: Int
         let probes: [String: Int]
         let unreached: [String]
+        let workloads: [String: Int]
         let failures: [Failure]
     }
 
@@ -70,6 +71,12 @@ import Testing
         #expect(swarm.seeds == 10)
         #expect(swarm.ranTwice == 2)
         #expect(!swarm.unreached.isEmpty)
+    }
+
+    @Test func aSwarmCountsTheSeedsOfEachWorkload() async throws {
+        let (swarm, status) = try await swarm("--seeds", "3", "--jobs", "1", "--with", "workloads=settings")
+        #expect(status == 0, "\(swarm.outcomes)")
+        #expect(swarm.workloads["settings"] == 3 && swarm.workloads["feed"] == nil)
     }
 
     @Test(arguments: ["2", "7"]) func eachSeedRunsOnceHoweverManyWorkersThereAre(jobs: String) async throws {

@@ -8,11 +8,9 @@ import CoterieSimulation
 /// Plays scenarios on the simulator.
 enum SimulatorStage {
     static func play(_ scenario: Scenario, seed: UInt64, trace: Trace) throws -> ScenarioResult {
-        var options = SimulationRun.Options()
-        options.checkEvery = 64
         var plan = try RunPlan(scenario, seed: seed)
-        plan.checkEvery = options.checkEvery
-        let report = try SimulationRun(plan: plan, options: options).run(trace: trace)
+        plan.checkEvery = 64
+        let report = try SimulationRun(plan: plan).run(trace: trace)
         var result = ScenarioResult(scenario: scenario, stage: .simulator, seed: seed)
         switch report.verdict {
         case .ok: break

@@ -1,7 +1,7 @@
 // A seed's result as text: fields between tabs, lists between blanks. To write and read a hundred numbers as JSON took a
 // fortieth of a swarm's time.
 //
-//     line := seed, kind, outcome, digest, figures, counters, names of faults, their counts, probes, findings as JSON or nothing
+//     line := seed, kind, outcome, digest, figures, counters, names of faults, their counts, probes, workloads, findings as JSON or nothing
 
 import CoterieCommandSupport
 import CoterieServer
@@ -18,7 +18,8 @@ extension SeedLine {
             "\(seed)", kind.rawValue, outcome, digest, Self.text(of: figures),
             Self.text(of: RunStatistics.counters.map { statistics[keyPath: $0] }),
             statistics.faults.keys.joined(separator: " "), Self.text(of: statistics.faults.values),
-            Self.text(of: probes.counts), findings.isEmpty ? "" : try JSONText.of(findings),
+            Self.text(of: probes.counts), workloads.map(\.rawValue).joined(separator: " "),
+            findings.isEmpty ? "" : try JSONText.of(findings),
         ].joined(separator: "\t")
     }
 
@@ -26,12 +27,15 @@ extension SeedLine {
     init(text: String) throws {
         let fields = text.utf8.split(separator: UInt8(ascii: "\t"), omittingEmptySubsequences: false).map(
             Substring.init)
-        guard fields.count == 10, let seed = UInt64(fields[0]), let kind = Kind(rawValue: String(fields[1])),
+        guard fields.count == 11, let seed = UInt64(fields[0]), let kind = Kind(rawValue: String(fields[1])),
             let figures = Self.numbers(in: fields[4]), figures.count == 5,
             let counters = Self.numbers(in: fields[5]), counters.count == RunStatistics.counters.count,
             case let names = Self.words(of: fields[6]), let faults = Self.numbers(in: fields[7]),
             faults.count == names.count, let probes = Self.numbers(in: fields[8]).flatMap(ProbeCounts.init(counts:)),
-            let findings = fields[9].isEmpty ? [] : try? JSONDecoder().decode([String].self, from: Data(fields[9].utf8))
+            case let workloads = Self.words(of: fields[9]).map({ WorkloadKind(rawValue: String($0)) }),
+            !workloads.contains(nil),
+            let findings = fields[10].isEmpty
+                ? [] : try? JSONDecoder().decode([String].self, from: Data(fields[10].utf8))
         else { throw CommandFailure(.internalFault, "a worker of the simulator says what nobody understands: \(text)") }
         var statistics = RunStatistics()
         (statistics.safetyTime, statistics.virtualTime) = (Int64(figures[3]), Int64(figures[4]))
@@ -40,7 +44,7 @@ extension SeedLine {
         self.init(
             seed: seed, outcome: String(fields[2]), kind: kind, digest: String(fields[3]), statistics: statistics,
             probes: probes, faultsDrawn: figures[0], nanoseconds: Int64(figures[1]), ranTwice: figures[2] == 1,
-            findings: findings)
+            workloads: workloads.compactMap(\.self), findings: findings)
     }
 
     private static func text(of numbers: some Sequence<Int>) -> String {

@@ -16,6 +16,7 @@ struct SeedLine: Equatable, Sendable {
     /// Processor time of run and judging; of both runs where it ran twice.
     var nanoseconds: Int64
     var ranTwice = false
+    var workloads: [WorkloadKind] = []
     /// Where something is wrong: what.
     var findings: [String]
 
@@ -45,6 +46,7 @@ extension SeedLine {
         probes = report.probes
         faultsDrawn = report.faultsDrawn
         self.nanoseconds = nanoseconds
+        workloads = report.plan.workloads
         findings = report.findings
     }
 

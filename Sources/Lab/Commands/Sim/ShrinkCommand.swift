@@ -58,7 +58,7 @@ struct ShrinkCommand: AsyncParsableCommand {
                 let line = try inChild(changes)
                 return Shrinker.Trial(fails: line.outcome == whole.outcome, faultsDrawn: line.faultsDrawn)
             }
-            let report = try SimulationRun.judged(plan.changed(by: changes), options)
+            let report = try SimulationRun.judged(plan.changed(by: changes))
             return Shrinker.Trial(fails: "\(report.outcome)" == whole.outcome, faultsDrawn: report.faultsDrawn)
         }
         try shrinker.run()

@@ -114,7 +114,8 @@ enum ChangesHelp {
             Words NAME=VALUE: nodes, replicas, partitions, operations, clients, sessions, keys, doors, faults (only \
             the first so many), wake (microseconds until a node begins a tick, which inputs then share), without \
             (numbers of faults that do not happen: 0-2,5), kinds (of fault), mix (kinds \
-            of operation), types (bucket types), ordered (all, default or off for every request), \
+            of operation), workloads (those beside the main one, or none), types (bucket types), \
+            ordered (all, default or off for every request), \
             usual (parts that are as in production: \
             \(PlanChanges.Part.allCases.map(\.rawValue).joined(separator: ","))).
             """,

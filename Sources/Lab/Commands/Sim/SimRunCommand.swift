@@ -75,7 +75,7 @@ struct SimRunCommand: ParsableCommand {
         options.checkEvery = checkEvery
         let started = ProcessorClock.now
         let plan = RunPlan(seed: seed, options: options).changed(by: with)
-        let report = try SimulationRun.judged(plan, options, trace: askedTrace)
+        let report = try SimulationRun.judged(plan, trace: askedTrace)
         let view = SimReport(report, changes: with, nanoseconds: ProcessorClock.now - started)
         if json {
             Output.standard.line(try JSONText.of(view.json))
@@ -96,9 +96,9 @@ extension Trace {
 
 extension SimulationRun {
     /// Runs; a plan that no cluster can have is an error of the command line.
-    static func judged(_ plan: RunPlan, _ options: Options, trace: Trace = Trace()) throws -> RunReport {
+    static func judged(_ plan: RunPlan, trace: Trace = Trace()) throws -> RunReport {
         do {
-            return try SimulationRun(plan: plan, options: options).run(trace: trace)
+            return try SimulationRun(plan: plan).run(trace: trace)
         } catch {
             throw CommandFailure(.usage, "seed \(plan.seed): no cluster can have this plan: \(error)")
         }

@@ -30,6 +30,8 @@ struct SwarmCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("How many seeds (default: 1000 where --minutes is not given).", valueName: "count"))
     var seeds: UInt64?
+    @Option(help: ArgumentHelp("Run so many times the seeds that CI runs with these options.", valueName: "factor"))
+    var fixed: UInt64?
     @Option(help: ArgumentHelp("The first seed.", valueName: "number")) var from: UInt64 = 1
     @Option(help: ArgumentHelp("How long; with --seeds, whichever is first.", valueName: "minutes"))
     var minutes: Double?
@@ -48,6 +50,13 @@ struct SwarmCommand: AsyncParsableCommand {
 
     func validate() throws {
         try require("seeds", seeds, atLeast: 1)
+        try require("fixed", fixed, in: 1 ... 1_000_000)
+        if fixed != nil, seeds != nil {
+            throw ValidationError("--fixed does not go with --seeds: each gives the number")
+        }
+        if fixed != nil, FixedSwarm(flags.options, with) == nil {
+            throw ValidationError("--fixed: CI runs no swarm with these options; give --seeds")
+        }
         if let minutes, !(minutes > 0 && minutes <= 100_000) {
             throw ValidationError("--minutes \(minutes): more than 0, up to 100000")
         }
@@ -90,7 +99,8 @@ struct SwarmCommand: AsyncParsableCommand {
     private var plan: SwarmPlan {
         var plan = SwarmPlan()
         plan.first = from
-        plan.seeds = seeds ?? (minutes == nil ? 1_000 : nil)
+        let ofCI = fixed.flatMap { factor in FixedSwarm(flags.options, with).map { factor * UInt64($0.seeds) } }
+        plan.seeds = seeds ?? ofCI ?? (minutes == nil ? 1_000 : nil)
         plan.span = minutes.map { .seconds($0 * 60) }
         plan.jobs = jobs ?? ProcessInfo.processInfo.activeProcessorCount
         if let seeds = plan.seeds { plan.jobs = Int(min(UInt64(plan.jobs), seeds)) }

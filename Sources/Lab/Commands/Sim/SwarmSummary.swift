@@ -81,7 +81,9 @@ struct SwarmSummary {
                 row("", output.styled("never reached: \(unreached.joined(separator: ", "))", .yellow), output))
         }
         if let regressions { lines.append(row("past bugs", regressions, output)) }
-        return lines.flatMap { Self.wrapped($0) }
+        var table = Columns([("WORKLOAD", .left), ("SEEDS", .right)])
+        for kind in WorkloadKind.allCases { table.add([kind.rawValue, grouped(tally.workloads[kind] ?? 0)]) }
+        return lines.flatMap { Self.wrapped($0) } + [""] + table.lines(on: output)
     }
 
     /// Nil unless the swarm had to reach a past bug's probes, and has not.
@@ -210,6 +212,8 @@ struct SwarmSummary {
         let unreached: [String]
         /// By past bug, how many runs reached its probes.
         let regressions: [String: Int]
+        /// By workload, how many seeds drew it.
+        let workloads: [String: Int]
         let failures: [Failure]
     }
 
@@ -225,6 +229,7 @@ struct SwarmSummary {
             probes: tally.probes.byName, unreached: tally.probes.unreached.map(\.rawValue),
             regressions: Dictionary(
                 uniqueKeysWithValues: (outcome.coverage?.counts ?? []).map { ($0.regression.bug, $0.runs) }),
+            workloads: Dictionary(uniqueKeysWithValues: tally.workloads.map { ($0.key.rawValue, $0.value) }),
             failures: failures.map { failure in
                 JSON.Failure(
                     seed: failure.seed, outcome: failure.outcome,

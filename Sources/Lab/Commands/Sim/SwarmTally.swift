@@ -8,6 +8,8 @@ struct SwarmTally: Sendable {
     private(set) var kinds: [SeedLine.Kind: Int] = [:]
     private(set) var statistics = RunStatistics()
     private(set) var probes = ProbeCounts()
+    /// How many seeds drew each.
+    private(set) var workloads: [WorkloadKind: Int] = [:]
     private(set) var ranTwice = 0
     /// Simulated requests, those of repeated runs included.
     private(set) var simulated = 0
@@ -22,6 +24,7 @@ struct SwarmTally: Sendable {
         kinds[line.kind, default: 0] += 1
         statistics += line.statistics
         probes += line.probes
+        for workload in line.workloads { workloads[workload, default: 0] += 1 }
         if line.ranTwice { ranTwice += 1 }
         simulated += line.statistics.operations * (line.ranTwice ? 2 : 1)
         nanoseconds += line.nanoseconds

@@ -43,10 +43,10 @@ struct SwarmWorkerCommand: ParsableCommand {
         if seed.isOne(in: checked) { options.checkEvery = 64 }
         let plan = RunPlan(seed: seed, options: options).changed(by: with)
         let started = ProcessorClock.now
-        let report = try SimulationRun.judged(plan, options)
+        let report = try SimulationRun.judged(plan)
         var line = SeedLine(report, nanoseconds: ProcessorClock.now - started)
         guard seed.isOne(in: twice) else { return line }
-        let again = try SimulationRun.judged(plan, options)
+        let again = try SimulationRun.judged(plan)
         line.ranTwice = true
         line.nanoseconds = ProcessorClock.now - started
         if again.digest != report.digest || again.statistics != report.statistics {

@@ -20,14 +20,17 @@ public struct Judge: Sendable {
 
     /// All violations, key by key in the order in which the keys were first used. Takes about a second for 100,000
     /// operations.
-    public func judge(_ history: History, final: FinalState? = nil) -> [Violation] {
-        SharedRecord.withAll(of: history) { judge($0, of: history, final) }
+    /// - Parameter keys: nil: all.
+    public func judge(_ history: History, final: FinalState? = nil, of keys: Set<ObjectKey>? = nil) -> [Violation] {
+        keys?.isEmpty == true ? [] : SharedRecord.withAll(of: history) { judge($0, of: history, final, keys) }
     }
 
-    private func judge(_ records: [SharedRecord], of history: History, _ final: FinalState?) -> [Violation] {
+    private func judge(_ records: [SharedRecord], of history: History, _ final: FinalState?, _ keys: Set<ObjectKey>?)
+        -> [Violation]
+    {
         let writers = Writers(records)
         var found: [Violation] = []
-        for (key, records) in Self.byKey(records) {
+        for (key, records) in Self.byKey(records) where keys?.contains(key) ?? true {
             let end = final?[key]
             let part = KeyHistory(
                 key: key, rule: history.rule(of: key), promise: promise, records: records, end: end)
@@ -52,7 +55,9 @@ public struct Judge: Sendable {
             case .siblings: found += SiblingsLaw.check(part)
             case .receipts: found += ReceiptLaw.check(part, cluster)
             case .listings: found += ListingLaw.check(part, sightings)
-            case .convergence, .layouts, .space, .pages, .retirement: break
+            case .convergence, .layouts, .space, .pages, .retirement, .feed, .expiry, .settings, .zones, .directories,
+                .ranks, .pipelines, .arrival:
+                break
             }
         }
         return found

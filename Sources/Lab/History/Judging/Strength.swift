@@ -100,6 +100,24 @@ extension Record {
     }
 }
 
+/// What the acknowledgement of a write promises, for checks that keep no history.
+package enum Assurance: Comparable {
+    case none
+    /// The write is there in the end.
+    case kept
+    /// Every later majority read has it, too.
+    case majority
+
+    package init(of request: ClientRequest, _ reply: ClientReply, rules: [String: BucketRule], _ promise: Promise) {
+        var history = History(rules: rules)
+        let time = Instant(nanoseconds: 0)
+        history.complete(history.call(request, by: ProcessNumber(0), at: time), with: reply, at: time)
+        let (record, rule) = (history.records[0], history.rule(of: request.key))
+        self =
+            record.strength(promise, rule) >= rule.majority ? .majority : record.isKept(promise, rule) ? .kept : .none
+    }
+}
+
 /// Two answers with the same one have an owner in common.
 struct LocalMajority: Hashable {
     let zone: String

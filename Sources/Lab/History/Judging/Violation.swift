@@ -23,6 +23,8 @@ public enum Checker: String, Hashable, Sendable, CaseIterable {
     case space
     case pages
     case retirement
+    // Of the simulator's side workloads.
+    case feed, expiry, settings, zones, directories, ranks, pipelines, arrival
 }
 
 /// A law that was broken.

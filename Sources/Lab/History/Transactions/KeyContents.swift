@@ -24,16 +24,26 @@ struct KeyContents: Hashable, Sendable {
                 $0 = [($0.first ?? 0) + amount]
                 return .count($0[0])
             }
+        case .insert(let key, .hash, let added):
+            return change(key, .hash) { values in
+                let before = values.count
+                for new in added {
+                    values = values.filter { Transaction.field(of: $0) != Transaction.field(of: new) } + [new]
+                }
+                values.sort()
+                return .count(values.count - before)
+            }
+        case .remove(let key, .hash, let removed):
+            let fields = removed.map(Transaction.field)
+            return perform(removing: { fields.contains(Transaction.field(of: $0)) }, from: key, .hash)
+        case .popFirst(let keys):
+            return keys.first { contents[$0] != nil }.map { perform(.pop($0, .list)) } ?? .elements([])
         case .insert(let key, let family, let added):
             return change(key, family) {
                 $0 = family == .list ? $0 + added : ($0 + added).sorted()
                 return .count(family == .list ? $0.count : added.count)
             }
-        case .remove(let key, let family, let removed):
-            return change(key, family) { elements in
-                defer { elements.removeAll(where: removed.contains) }
-                return .count(elements.count(where: removed.contains))
-            }
+        case .remove(let key, let family, let removed): return perform(removing: removed.contains, from: key, family)
         case .pop(let key, let family): return change(key, family) { .elements($0.isEmpty ? [] : [$0.removeFirst()]) }
         case .move(let key, let target): return move(key, to: target)
         case .trim(let key, let front, let back):
@@ -49,6 +59,14 @@ struct KeyContents: Hashable, Sendable {
         case .fail: return .refused
         }
         return .done
+    }
+
+    private mutating func perform(removing isMeant: (Int) -> Bool, from key: Int, _ family: Transaction.Family) -> Reply
+    {
+        change(key, family) { elements in
+            defer { elements.removeAll(where: isMeant) }
+            return .count(elements.count(where: isMeant))
+        }
     }
 
     private mutating func replace(_ key: Int, by content: Content?) {

@@ -7,7 +7,12 @@ public struct Transaction: Hashable, Sendable, CustomStringConvertible {
         case number, list, set
         /// Each member is its own score.
         case sortedSet
+        /// Each element is the value of its `field(of:)`.
+        case hash
     }
+
+    /// Elements share few fields of a hash, so that they replace each other.
+    public static func field(of element: Int) -> Int { element % 24 }
 
     /// One command.
     public enum Step: Hashable, Sendable {
@@ -20,6 +25,8 @@ public struct Transaction: Hashable, Sendable, CustomStringConvertible {
         case remove(Int, Family, [Int])
         /// Takes the first element of a list or a sorted set.
         case pop(Int, Family)
+        /// The same of the first of these lists that has one: one try of a blocking pop.
+        case popFirst([Int])
         /// Moves the first element of a list to the end of another.
         case move(Int, to: Int)
         /// Drops so many elements at each end of a list.
@@ -40,8 +47,16 @@ public struct Transaction: Hashable, Sendable, CustomStringConvertible {
                 .pop(let key, _), .trim(let key, _, _), .delete(let key), .expire(let key), .prolong(let key):
                 [key]
             case .move(let key, let target), .rename(let key, let target): [key, target]
+            case .popFirst(let keys): keys
             case .watch(let watch): [watch.key]
             case .fail: []
+            }
+        }
+
+        var pops: Bool {
+            switch self {
+            case .pop, .popFirst: true
+            default: false
             }
         }
 
@@ -85,7 +100,7 @@ public enum TransactionResult: Hashable, Sendable {
     public enum Reply: Hashable, Sendable, CustomStringConvertible {
         case done
         case count(Int)
-        /// Those of a set ascend. A number is one element, and an absent key has none.
+        /// Those of a set or a hash ascend. A number is one element, and an absent key has none.
         case elements([Int])
         /// The key holds another family, or is absent and must be there. The other steps run all the same.
         case refused

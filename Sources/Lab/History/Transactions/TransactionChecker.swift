@@ -107,7 +107,7 @@ public struct TransactionChecker {
                         "\(entry.record.id) shows \(alien), which no transaction can have inserted",
                         [sources[alien], entry].compactMap(\.self))
                 }
-                guard case .pop = step, let element = elements.first,
+                guard step.pops, let element = elements.first,
                     let first = takers.updateValue(entry, forKey: element)
                 else { continue }
                 report("\(element) is handed out twice", [first, entry])

@@ -5,6 +5,8 @@ extension FixedSwarm {
         seeds: 1_500,
         regressions: [
             Regression([.corruptRecord], "a coordinator counted its own copy after losing that record"),
+            Regression(
+                [.copiesRestored, .droppedOnAdoption], "a scan vouched for what it had read before its rebuild ended"),
             Regression([.clientLost], "an idle client checked a node's health for ever"),
             Regression(
                 [.siblings, .tooManySiblings], "owners replaced the same siblings concurrently, and their number grew"),

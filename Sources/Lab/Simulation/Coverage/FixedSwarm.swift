@@ -16,21 +16,48 @@ public struct Regression: Hashable, Sendable {
     }
 }
 
-/// The drawn plans of the first seeds, unchanged.
+/// The drawn plans of the first seeds.
 public struct FixedSwarm: Sendable {
     public let options: SimulationRun.Options
-    /// Each regression must be reached within this many seeds. CI must run at least as many.
+    /// CI runs so many, and each regression must be reached within them.
     public let seeds: Int
     public let regressions: [Regression]
+    public let changes: PlanChanges
 
     public static let all = [
         plain, smallDisks, twoBadDisks, embedded, orderedWithTwoBadDisks, orderedWithSmallDisks, layouts,
         layoutsWithTwoBadDisks, members,
+        FixedSwarm(seeds: 350) { ($0.isEmbedded, $0.changesLayouts) = (true, true) },
+        FixedSwarm(seeds: 600, with: batches),
+        FixedSwarm(seeds: 200, with: batches) { $0.changesLayouts = true },
+        FixedSwarm(seeds: 1_000) { $0.isOrdered = true },
+        FixedSwarm(seeds: 500) { ($0.isOrdered, $0.changesLayouts) = (true, true) },
+        FixedSwarm(seeds: 500) { ($0.isOrdered, $0.changesLayouts, $0.changesMembers) = (true, true, true) },
+        FixedSwarm(seeds: 200) { $0.hasTransactions = true },
+        FixedSwarm(seeds: 100) { ($0.hasTransactions, $0.changesLayouts, $0.changesMembers) = (true, true, true) },
     ]
 
-    init(seeds: Int, options choose: (inout SimulationRun.Options) -> Void = { _ in }, regressions: [Regression]) {
+    /// Many sessions at nodes that are slow to wake, so that writes travel in batches.
+    private static var batches: PlanChanges {
+        var changes = PlanChanges()
+        (changes.wake, changes.sessions, changes.keys) = (2_000, 24, 40)
+        changes.mix = [.get, .blindPut, .put, .update, .delete]
+        return changes
+    }
+
+    init(
+        seeds: Int, with changes: PlanChanges = PlanChanges(),
+        options choose: (inout SimulationRun.Options) -> Void = { _ in },
+        regressions: [Regression] = []
+    ) {
         var options = SimulationRun.Options()
         choose(&options)
-        (self.options, self.seeds, self.regressions) = (options, seeds, regressions)
+        (self.options, self.changes, self.seeds, self.regressions) = (options, changes, seeds, regressions)
+    }
+
+    /// Nil if CI runs no such swarm.
+    public init?(_ options: SimulationRun.Options, _ changes: PlanChanges = PlanChanges()) {
+        guard let swarm = Self.all.first(where: { $0.options == options && $0.changes == changes }) else { return nil }
+        self = swarm
     }
 }

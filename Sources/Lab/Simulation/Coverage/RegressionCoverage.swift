@@ -10,7 +10,7 @@ public struct RegressionCoverage: Sendable {
 
     /// Nil if no regression is kept for runs with these options.
     public init?(of options: SimulationRun.Options) {
-        guard let swarm = FixedSwarm.all.first(where: { $0.options == options }) else { return nil }
+        guard let swarm = FixedSwarm(options), !swarm.regressions.isEmpty else { return nil }
         self.swarm = swarm
         counts = swarm.regressions.map { ($0, 0) }
     }

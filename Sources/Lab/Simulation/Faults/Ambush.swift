@@ -1,5 +1,4 @@
-// Faults that wait for a message of the ordering protocol, and then strike its sender. A batch is open for a few hundred microseconds, so
-// a fault at a random time seldom falls between its accept and its choice, or between an acceptance and the next fsync.
+// A fault that waits for a message of the ordering protocol, and whom it then hits.
 
 import CoteriePrimitives
 import CoterieRing
@@ -7,7 +6,7 @@ import CoterieWire
 
 /// A fault that is drawn and has not happened yet.
 struct Ambush {
-    var fault: Fault
+    let fault: Fault
     /// So many messages still pass.
     var passing: Int
     /// Nanoseconds between the message and the fault. The message may or may not have arrived by then.
@@ -29,26 +28,5 @@ extension Fault {
         case .breakConnection: .breakConnection(.member(sender), .member(receiver))
         default: nil
         }
-    }
-}
-
-extension World {
-    /// A member sends a message of the ordering protocol.
-    func springAmbush(from node: SimulatedNode, to peer: Int) {
-        guard var ambush = faults.ambush, ambush.passing >= 0 else { return }
-        ambush.passing -= 1
-        if ambush.passing < 0 {
-            let all = members.map(\.member.number)
-            ambush.fault =
-                ambush.fault.aimed(at: node.member.number, nodes[peer].member.number, among: all) ?? ambush.fault
-            queue.push(.ambush, 0, at: now + ambush.delay)
-        }
-        faults.ambush = ambush
-    }
-
-    func strike() {
-        guard let fault = faults.ambush.take()?.fault, stage == .safety, isBearable(fault) else { return }
-        probes.reach(.ambush)
-        perform(fault)
     }
 }

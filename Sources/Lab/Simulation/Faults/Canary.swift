@@ -28,4 +28,14 @@ public enum Canary: String, Hashable, Sendable, CaseIterable {
     case shortDelta
     /// One in eight objects that travel between nodes has lost a note of what was taken of a sum. All owners come to agree on that.
     case droppedNote
+    /// One in eight scripts runs twice, and the first run is not undone.
+    case repeatedScript
+    /// A blocking pop relies on hints alone, and every second hint is lost.
+    case lostWakeUp
+    /// A push does not wait for its connection's earlier writes in other slots.
+    case overtakingPush
+    /// A command does not wait for its connection's earlier commands in its slot.
+    case overtakingCommand
+    /// A node starts on another member's data directory.
+    case foreignDirectory
 }

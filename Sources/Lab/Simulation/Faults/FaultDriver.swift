@@ -5,15 +5,12 @@
 import CoteriePrimitives
 import CoterieRing
 
-/// The source of a run's faults, and those that are going on.
+/// The source of a run's faults.
 struct FaultDriver {
     let plan: FaultPlan
     private var generator: SeededGenerator
     /// How many were drawn.
     private(set) var drawn = 0
-    /// Going on, by number.
-    private(set) var active: [Int: Fault] = [:]
-    private var begun = 0
     /// The fault that waits for a message. One at a time does.
     var ambush: Ambush?
 
@@ -22,11 +19,10 @@ struct FaultDriver {
         self.generator = generator
     }
 
-    /// Puts the next fault into the queue, if there are any in this run.
-    mutating func schedule(into queue: inout EventQueue, at now: Int64) {
-        guard !plan.kinds.isEmpty, drawn < plan.atMost else { return }
-        let mean = max(1_000, plan.interval.nanoseconds)
-        queue.push(.fault, 0, at: now + 1 + Int64(generator.below(Int(2 * mean))))
+    /// Nanoseconds until the next fault; nil if there is none.
+    mutating func drawPause() -> Int64? {
+        guard !plan.kinds.isEmpty, drawn < plan.atMost else { return nil }
+        return 1 + Int64(generator.below(Int(2 * max(1_000, plan.interval.nanoseconds))))
     }
 
     /// The next fault, with its number; nil where it is left out, or waits in ambush.
@@ -42,18 +38,6 @@ struct FaultDriver {
         ambush = Ambush(fault: fault, passing: own.below(8), delay: own.chance(1, in: 2) ? 0 : 1_000 << own.below(14))
         return nil
     }
-
-    /// Notes a fault that goes on; gives its number.
-    mutating func begin(_ fault: Fault) -> Int {
-        begun += 1
-        active[begun] = fault
-        return begun
-    }
-
-    mutating func end(_ number: Int) -> Fault? { active.removeValue(forKey: number) }
-
-    /// The numbers of all that go on, in order.
-    var activeNumbers: [Int] { active.keys.sorted() }
 }
 
 /// What a fault is drawn from.

@@ -22,8 +22,6 @@ public struct FaultPlan: Hashable, Sendable {
     /// How long one that lasts lasts, at most.
     public var longest = TimeSpan.milliseconds(500)
     public var losses = Losses.none
-    /// Faults begin before the cluster has served for the first time.
-    public var fromTheStart = false
     /// Of 1000 faults so many wait for a message of the ordering protocol, and strike its sender.
     public var aimed = 0
     /// If set, and while `datagrams` is among the kinds, all links between members are in this mode until the faults end.

@@ -59,3 +59,27 @@ public struct ProcessPlan: Hashable, Sendable {
 
     public init() {}
 }
+
+/// Random changes of the layout.
+public struct TransitionPlan: Hashable, Sendable {
+    /// Between two looks of an operator at some node, on average; zero: the layout never changes.
+    public var interval = TimeSpan.zero
+    /// How many slots one transition moves, at most.
+    public var moves = 4
+    /// Of 1000 looks at a transition that goes on so many give it up.
+    public var aborts = 20
+    /// Of 1000 transitions so many change the members: one joins, leaves, takes another's place, or has another weight.
+    public var memberChanges = 0
+    /// Machines that are no members at first, and may join.
+    public var newcomers = 0
+    /// Bucket types that the first layout does not have, by name: they are created while requests for their keys come already.
+    public var lateTypes: [String] = []
+    /// Several disks are lost at the same time. Once, half of the members or more are gone for ever, and an operator goes on
+    /// without them.
+    public var hasDisasters = false
+
+    public init() {}
+
+    var isOn: Bool { interval > .zero }
+    var changesMembers: Bool { memberChanges > 0 }
+}

@@ -24,7 +24,10 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     case markerRead, projectedRead, projectionMismatch, deltaRead, repeatedRead
     case unknownOutcome, overloaded, timeout, insufficientReplicas, preconditionFailed, tooManySiblings, ownerLost
     case notInSync, shuttingDown, gracefulStop, expired
-    case listed, listingRefused
+    case listed, listingRefused, listedCutOff, listedAfterStart, counted, flushed
+    // Other workloads.
+    case storyChecked, changeWatched, cursorRefused, settingAcknowledged, entryRetired, copiesRestored, lateWriteHidden
+    case waiterServed, pipelineChecked, localWrite
     // Wall clocks.
     case wrongClock
     // Replicated types.

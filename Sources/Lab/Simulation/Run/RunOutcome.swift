@@ -1,8 +1,6 @@
 // How a run ended, in a word or two: what a swarm counts and a shrinker keeps.
 
 import CoterieHistory
-import CoteriePrimitives
-import CoterieNodeMachine
 
 /// A verdict without its details.
 public enum RunOutcome: Hashable, Sendable, CustomStringConvertible {
@@ -28,6 +26,12 @@ public enum RunOutcome: Hashable, Sendable, CustomStringConvertible {
         case uncollected
         /// All owners hold the same, and a bucket cannot be listed.
         case unlisted
+        /// A blocking pop goes on waiting although its key has an element.
+        case unserved
+        /// A view that was built from the feed differs from the store.
+        case unwatched
+        /// The members' settings differ.
+        case unshared
         /// All owners hold the same, and their clocks differ or they do not fall silent.
         case restless
     }
@@ -48,32 +52,5 @@ public enum RunOutcome: Hashable, Sendable, CustomStringConvertible {
         case .ok, .waitingForRefill: false
         case .safety, .liveness: true
         }
-    }
-}
-
-extension World {
-    /// Whether members have waited for each other's content for long and nothing has moved. It would be so for ever, and
-    /// their timers would take most of a swarm's time.
-    var waitsForRefillInVain: Bool {
-        // An answer that was lost is asked for again after some retries.
-        let patience = plan.bounds.refill + plan.replication.retryInterval * 12
-        return now - max(stageBegan, refillNews) > patience.nanoseconds && members.contains { !$0.isServing }
-            && lookWhatIsPending() == .waitingForRefill
-    }
-
-    /// What the run hangs on, where it has not come to rest; to be asked while the nodes still stand.
-    func lookWhatIsPending() -> RunOutcome {
-        let silent = members.filter { !$0.isServing }
-        if silent.isEmpty {
-            if !allMembersAreConnected || !allMembersAreAlive { return .liveness(.unconnected) }
-            let isUnanswered = (commands?.unanswered.isEmpty == false || transactions?.failure != nil) && layoutIsAtRest
-            if isUnanswered || !orderingIsAtRest { return .liveness(.unordered) }
-            if convergence?.unrest.isEmpty == false { return .liveness(.restless) }
-            if convergence != nil, !uncollected.isEmpty { return .liveness(.uncollected) }
-            return .liveness(unlisted == nil ? .unequal : .unlisted)
-        }
-        // Who is gone for good is dismissed by a layout that nobody can decide.
-        if votersWaitForEachOther, silent.allSatisfy(\.isDestroyed) { return .waitingForRefill }
-        return .liveness(.unserving)
     }
 }

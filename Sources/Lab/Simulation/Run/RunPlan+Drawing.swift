@@ -38,14 +38,14 @@ extension RunPlan {
         var rings = draws.split()
         if options.changesLayouts { drawTransitions(&rings) }
         var listings = draws.split()
-        if options.lists { workload.listingInterval = .milliseconds(Int64(listings.weighted([0: 3, 5: 1, 100: 2]))) }
+        workload.listingInterval = .milliseconds(Int64(listings.weighted([0: 3, 5: 1, 100: 2])))
         var comings = draws.split()
         if options.changesMembers { drawMemberChanges(&comings) }
         if !zones.isEmpty { drawLocalRequests(&comings) }
         var creations = draws.split()
-        if options.changesLayouts, options.createsTypes { drawLateTypes(&creations) }
+        if options.changesLayouts { drawLateTypes(&creations) }
         var disasters = draws.split()
-        if options.changesMembers, options.hasDisasters { drawDisaster(&disasters) }
+        if options.changesMembers { drawDisaster(&disasters) }
         var memory = draws.split()
         drawMemoryLimits(&memory)
         var ends = draws.split()
@@ -57,7 +57,9 @@ extension RunPlan {
         giveProbesTime()
         giveReclaimingTime()
         givePagesTime()
-        workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
+        var others = draws.split()
+        if options.drawsSides { drawSides(&others) }
+        workload.operations = options.operations ?? workload.operations
         checkEvery = options.checkEvery
         canary = options.canary
         replication.omitted = options.omitted

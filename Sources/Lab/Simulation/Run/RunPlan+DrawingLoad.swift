@@ -3,6 +3,8 @@
 import CoteriePrimitives
 import CoterieNodeMachine
 import CoterieRing
+import CoterieStorage
+import CoterieWire
 
 extension RunPlan {
     mutating func drawWorkload(_ draws: inout SeededGenerator) {
@@ -141,5 +143,29 @@ extension RunPlan {
         faults.losses = .only(members.prefix(2).sorted())
         faults.kinds.removeAll { $0 == .wipe || $0 == .rot }
         faults.kinds.append(.rot)
+    }
+
+    /// Disks that a run writes over several times, and that its live data may outgrow. The engine's sizes are those of production, far
+    /// beyond such a disk.
+    mutating func drawSmallDisks(_ draws: inout SeededGenerator) {
+        let size = draws.weighted([256 << 10: 2, 1 << 20: 1])
+        // The check assumes writes of a small share of the disk, and one transaction writes up to some dozen pages.
+        disk.size = workload.transactions == nil ? size : 2 << 20
+        let production = LogEngine.Settings()
+        storage.segmentBytes = production.segmentBytes
+        storage.compactionSpareBytes = production.compactionSpareBytes
+        storage.checkpointBytes = production.checkpointBytes
+        storage.compactionStepBytes = max(storage.compactionStepBytes, 1_000)
+        storage.checkpointStepBytes = max(storage.checkpointStepBytes, 1_000)
+        limits.maxSiblings = 3
+        limits.warnSiblings = min(limits.warnSiblings, limits.maxSiblings)
+        workload.valueBytes = size / 256 ... size / 64
+        workload.keysPerType = draws.weighted([2: 1, 8: 1, 32: 1])
+        // A long run leaves megabytes of such values to repair, which the slowest budget does not bring within the run's bounds.
+        if workload.commands == nil, workload.transactions == nil {
+            replication.background.bytesPerSecond = max(replication.background.bytesPerSecond, size / 4)
+        }
+        // It refuses writes by design.
+        faults.kinds.removeAll { $0 == .fullDisk }
     }
 }

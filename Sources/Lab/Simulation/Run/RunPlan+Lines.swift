@@ -26,6 +26,10 @@ extension RunPlan {
             lines.append(("ordered", text))
         }
         if let transactions = workload.transactions { lines.append(("redis", transactions.line)) }
+        if !sides.isEmpty {
+            lines.append(
+                ("besides", WorkloadKind.sides.filter(sides.keys.contains).map(\.rawValue).joined(separator: ", ")))
+        }
         if let canary { lines.append(("canary", canary.rawValue)) }
         return lines
     }

@@ -25,7 +25,8 @@ extension RunPlan {
         }
         workload.bucketTypes = used.map(Self.name)
         replication.largeObjectBytes = draws.weighted([1: 1, 150: 1, 4_096: 2])
-        drawCommands(&draws)
+        let commands = workload.drawCommands(&draws)
+        workload.commands = commands
         drawOrderedFaults(&draws)
         // Idle time is most of a run's cost.
         replication.roundInterval = .milliseconds(Int64(draws.weighted([10: 1, 50: 2, 200: 1])))
@@ -55,27 +56,6 @@ extension RunPlan {
 
     private static func name(of kind: TypeKind) -> String { kind == .siblings ? BucketType.defaultName : kind.rawValue }
 
-    private mutating func drawCommands(_ draws: inout SeededGenerator) {
-        var commands = CommandPlan()
-        commands.hasMixedKeys = draws.chance(2, in: 5)
-        commands.identified = draws.weighted([0: 2, 200: 2, 800: 1])
-        commands.orderedReads = draws.weighted([0: 1, 300: 2, 1_000: 1])
-        commands.firstShape = draws.below(3)
-        workload.commands = commands
-        workload.clients = 1 + draws.below(2)
-        workload.sessionsPerClient = draws.weighted([1: 1, 2: 2, 3: 2])
-        workload.doorSessions = draws.weighted([300: 1, 700: 1, 1_000: 2])
-        workload.operations = draws.weighted([30: 1, 60: 2, 100: 1])
-        workload.keysPerType = draws.weighted([1: 2, 2: 2, 3: 1])
-        workload.thinkTime = .microseconds(Int64(draws.weighted([0: 1, 2_000: 2, 30_000: 2])))
-        workload.timeout = .milliseconds(Int64(draws.weighted([50: 1, 300: 2, 2_000: 1])))
-        workload.returnBody = draws.weighted([300: 1, 1_000: 2])
-        workload.valueBytes = 32 ... draws.weighted([32: 2, 200: 1])
-        workload.quorums = [WorkloadPlan.Quorums()]
-        workload.mix.blindPut = commands.hasMixedKeys ? 30 : 5
-        workload.mix.conditional = draws.weighted([5: 1, 20: 2])
-    }
-
     /// The faults are as many as a short run can feel, and those that end a holding are in most runs.
     private mutating func drawOrderedFaults(_ draws: inout SeededGenerator) {
         let sessions = Int64(workload.clients * workload.sessionsPerClient)
@@ -91,5 +71,28 @@ extension RunPlan {
             faults.kinds.append(kind)
         }
         if case .only = faults.losses { faults.losses = .only([MemberNumber(UInt32(1 + draws.below(nodes)))]) }
+    }
+}
+
+extension WorkloadPlan {
+    mutating func drawCommands(_ draws: inout SeededGenerator) -> CommandPlan {
+        var commands = CommandPlan()
+        commands.hasMixedKeys = draws.chance(2, in: 5)
+        commands.identified = draws.weighted([0: 2, 200: 2, 800: 1])
+        commands.orderedReads = draws.weighted([0: 1, 300: 2, 1_000: 1])
+        commands.firstShape = draws.below(3)
+        clients = 1 + draws.below(2)
+        sessionsPerClient = draws.weighted([1: 1, 2: 2, 3: 2])
+        doorSessions = draws.weighted([300: 1, 700: 1, 1_000: 2])
+        operations = draws.weighted([30: 1, 60: 2, 100: 1])
+        keysPerType = draws.weighted([1: 2, 2: 2, 3: 1])
+        thinkTime = .microseconds(Int64(draws.weighted([0: 1, 2_000: 2, 30_000: 2])))
+        timeout = .milliseconds(Int64(draws.weighted([50: 1, 300: 2, 2_000: 1])))
+        returnBody = draws.weighted([300: 1, 1_000: 2])
+        valueBytes = 32 ... draws.weighted([32: 2, 200: 1])
+        quorums = [WorkloadPlan.Quorums()]
+        mix.blindPut = commands.hasMixedKeys ? 30 : 5
+        mix.conditional = draws.weighted([5: 1, 20: 2])
+        return commands
     }
 }

@@ -32,14 +32,7 @@ public struct RunPlan: Hashable, Sendable {
     public var replicas = 3
     public var partitions = 8
     public var bucketTypes: [BucketType] = []
-    /// Whether Redis' database 0 is placed as in a new cluster. Only runs of transactions draw it.
-    public var placesRedisBySlot = false
-    public var replication: ReplicationSettings = {
-        var settings = ReplicationSettings()
-        // Only `RetirementRun` tells the checkers of marks that no client has seen.
-        settings.retiredEntries = 0
-        return settings
-    }()
+    public var replication = ReplicationSettings()
     public var limits = Limits()
     public var storage: LogEngine.Settings = {
         var settings = LogEngine.Settings()
@@ -51,7 +44,15 @@ public struct RunPlan: Hashable, Sendable {
     public var network = NetworkPlan()
     public var disk = DiskPlan()
     public var process = ProcessPlan()
+    /// The main workload.
     public var workload = WorkloadPlan()
+    /// The side workloads, each with its number of requests or keys.
+    public internal(set) var sides: [WorkloadKind: Int] = [:]
+    /// What the workloads `directories` and `feed` would draw otherwise.
+    var directoryStory: DirectoryStory?
+    var feedRounds: Int64?
+    /// No owner is ever late, so that a request has no reason to fail or to pass one over.
+    var isHealthy = false
     public var faults = FaultPlan()
     public var transitions = TransitionPlan()
     public var bounds = RunBounds()
@@ -89,11 +90,9 @@ extension RunPlan {
 
     /// The cluster as its operator would define it.
     var definition: ClusterDefinition {
-        var definition = ClusterDefinition(
+        ClusterDefinition(
             name: "simulated", partitions: partitions, replicas: replicas, members: (1 ... nodes).map(member),
             bucketTypes: bucketTypes.isEmpty ? nil : bucketTypes)
-        definition.placesRedisBySlot = placesRedisBySlot
-        return definition
     }
 
     /// The same without the types that are created later.
@@ -131,7 +130,9 @@ extension RunPlan {
         // A search that needs more would take longer than many runs together.
         promise.linearizabilitySteps = 200_000
         // A fallback sees only what it keeps: each time that owners were away it may bring as many again.
-        let haveFallbacks = rules.contains { workload.bucketTypes.contains($0.key) && $0.value.n < nodes }
+        let haveFallbacks =
+            rules.contains { workload.bucketTypes.contains($0.key) && $0.value.n < nodes }
+            || sides[.commands] != nil && replicas < nodes
         promise.maximumSiblings = haveFallbacks ? .max : limits.maxSiblings * replicas
         if workload.embedding == .string { promise.overwriting = Set(workload.bucketTypes) }
         return promise

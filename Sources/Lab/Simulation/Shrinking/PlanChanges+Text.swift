@@ -24,6 +24,7 @@ extension PlanChanges: CustomStringConvertible {
         }
         list("kinds", kinds)
         list("mix", mix)
+        list("workloads", workloads)
         if let types { words.append("types=\(types.sorted().joined(separator: ","))") }
         if let ordered { words.append("ordered=\(ordered.rawValue)") }
         if !usual.isEmpty { list("usual", usual) }
@@ -57,13 +58,15 @@ extension PlanChanges: CustomStringConvertible {
         case "without": without = try Self.numbers(in: value)
         case "kinds": kinds = try Self.names(value, of: name)
         case "mix": mix = try Self.names(value, of: name)
+        case "workloads": workloads = try Self.names(value, of: name, among: WorkloadKind.sides)
         case "types": types = Set(value.split(separator: ",").map(String.init))
         case "ordered":
             ordered = OrderedMode(rawValue: String(value))
             if ordered == nil { throw PlanChangesError(description: "ordered=\(value): all, default or off") }
         case "usual": usual = try Self.names(value, of: name)
         default:
-            let known = Self.numbers.map(\.name) + ["without", "kinds", "mix", "types", "ordered", "usual"]
+            let known =
+                Self.numbers.map(\.name) + ["without", "kinds", "mix", "workloads", "types", "ordered", "usual"]
             throw PlanChangesError(description: "\(name): no such change; there are \(known.joined(separator: ", "))")
         }
     }
@@ -78,13 +81,13 @@ extension PlanChanges: CustomStringConvertible {
     }
 
     private static func names<Name: RawRepresentable & CaseIterable & Hashable>(
-        _ value: Substring, of name: Substring
+        _ value: Substring, of name: Substring, among all: [Name] = Array(Name.allCases)
     ) throws(PlanChangesError) -> Set<Name> where Name.RawValue == String {
         if value == "none" { return [] }
         var found: Set<Name> = []
         for word in value.split(separator: ",") {
-            guard let one = Name(rawValue: String(word)) else {
-                let known = Name.allCases.map(\.rawValue).joined(separator: ", ")
+            guard let one = Name(rawValue: String(word)), all.contains(one) else {
+                let known = all.map(\.rawValue).joined(separator: ", ")
                 throw PlanChangesError(description: "\(name): no \(word); there are none, \(known)")
             }
             found.insert(one)

@@ -58,6 +58,8 @@ public struct PlanChanges: Hashable, Sendable {
     public var mix: Set<OperationKind>?
     /// Only these of the bucket types that the plan uses.
     public var types: Set<String>?
+    /// Exactly these side workloads, as far as the cluster can have them.
+    public var workloads: Set<WorkloadKind>?
     /// What every request says.
     public var ordered: OrderedMode?
     public var usual: Set<Part> = []
@@ -92,6 +94,11 @@ extension RunPlan {
         if let wake = changes.wake { plan.process.wake = .microseconds(Int64(wake)) }
         plan.fitTypes()
         plan.fitLosses()
+        if let kinds = changes.workloads {
+            plan.sides = plan.sides.filter { kinds.contains($0.key) }
+            for kind in WorkloadKind.sides where kinds.contains(kind) { plan.add(kind) }
+        }
+        plan.fitSides()
         return plan
     }
 

@@ -57,6 +57,10 @@ public struct Shrinker {
         var before: PlanChanges
         repeat {
             before = changes
+            for side in WorkloadKind.sides where current.sides[side] != nil {
+                let left = Set(current.sides.keys).subtracting([side])
+                _ = try keep { $0.workloads = left }
+            }
             try leaveOutKinds()
             try makeUsual()
             try lessen(\.nodes, from: current.nodes, to: 1)

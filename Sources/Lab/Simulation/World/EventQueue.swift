@@ -19,39 +19,21 @@ struct Event {
         /// The first segment on its way to a socket has arrived.
         case deliver
         /// What was written to a socket, and was in no hurry, leaves.
-        case patience
+        case linger
         /// The process sees that the connection of its socket is no more.
         case notice
         /// A member tries to reach another; `detail` is the other's index.
         case dial
         /// A client's timer runs out; `detail` is the timer's serial number.
         case clientTimer
-        /// A session makes its next request; `detail` is the session.
-        case session
-        /// The next fault is drawn.
-        case fault
-        /// A fault ends; `detail` is its number.
-        case faultEnds
-        /// A process starts (again); `detail` is the life that it must still be down from.
-        case start
-        /// An operator restarts a process whose store cannot write any more; `detail` is its life.
-        case operatorRestart
-        /// The run looks whether a phase is over.
-        case phase
-        /// A scenario's timeline goes on, or looks whether it can.
-        case script
-        /// The next version of the layout may be decided.
-        case layout
-        /// Somebody lists a part of a bucket.
-        case listing
-        /// A fault that has waited for a message happens.
-        case ambush
+        /// Anything else; `detail` names a closure of the world.
+        case action
     }
 
     let time: Int64
     let sequence: UInt64
     let kind: Kind
-    /// A process, a socket or a session.
+    /// A process or a socket.
     let subject: UInt32
     let detail: UInt64
 
@@ -85,7 +67,7 @@ struct EventQueue: ~Copyable {
         let event = Event(
             time: time, sequence: inserted, kind: kind, subject: UInt32(truncatingIfNeeded: subject), detail: detail)
         switch kind {
-        case .tick, .disk, .deliver, .session, .phase, .listing:
+        case .tick, .disk, .deliver:
             guard !soon.isFull else { return later.push(event) }
             // Its turn comes after all of its time: they were inserted before.
             var place = soon.count

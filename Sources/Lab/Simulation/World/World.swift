@@ -1,113 +1,24 @@
-// A whole cluster and its clients in virtual time, on one thread: what decides is production's code, what happens to it
-// is drawn from the seed. The world is the shell: it stands where sockets, files and clocks stand in production.
+// A whole cluster and its clients in virtual time, on one thread. Production's code decides, and the seed draws what happens to it.
 //
-// This file is the state and the loop; processes, network, disks, clients and faults have files of their own. Nothing
-// calls back: whatever shall happen later is an event in the queue.
+// The world is the clock, the event loop and the stages of a run. The network, the nodes, the faults and each workload own their state.
 
-import BasicContainers
-import CoterieClientMachine
+import CoterieCausality
 import CoterieHistory
-import CoteriePrimitives
+import CoterieMembership
 import CoterieNodeMachine
+import CoteriePrimitives
 import CoterieRing
-import CoterieStorage
 import CoterieWire
-import DequeModule
-import NIOCore
 
 /// One simulated cluster. Deterministic: a plan decides everything that happens.
-///
-/// It has one thread and no callbacks, so accesses to its state do not overlap; that they do not is not checked at each
-/// of them, which took a sixth of a run's time.
-public final class World {
-    public let plan: RunPlan
-    /// The first one.
-    public let layout: Layout
-    /// All that were decided, in the order of their epochs.
-    @exclusivity(unchecked) public internal(set) var versions: [Layout]
-    /// What operators have proposed and nobody has adopted: one of them may be decided already.
-    @exclusivity(unchecked) var proposals: [Layout] = []
-    /// Nanoseconds since the world began.
-    @exclusivity(unchecked) public internal(set) var now: Int64 = 0
-    /// What the clients asked and were answered.
-    @exclusivity(unchecked) public internal(set) var history: History
-    @exclusivity(unchecked) public internal(set) var statistics = RunStatistics()
-    @exclusivity(unchecked) public internal(set) var trace: Trace
-    /// What was sent, by kind, where somebody counts it.
-    @exclusivity(unchecked) var traffic: [MessageKind: SentMessages]?
-    /// Which rare paths were reached, and how often.
-    @exclusivity(unchecked) public internal(set) var probes = ProbeCounts()
-
-    @exclusivity(unchecked) var queue = EventQueue()
-    @exclusivity(unchecked) var digest = RunDigest()
-    @exclusivity(unchecked) var nodes: [SimulatedNode] = []
-    /// The nodes that the newest layout names.
-    @exclusivity(unchecked) var members: [SimulatedNode] = []
-    @exclusivity(unchecked) var clients: [SimulatedClient] = []
-    @exclusivity(unchecked) var sessions: [Session] = []
-    @exclusivity(unchecked) var sockets = Sockets()
-    /// By process, the sockets that it has written to and not flushed.
-    @exclusivity(unchecked) var unflushed = UniqueArray<UniqueDeque<Socket>>()
-    @exclusivity(unchecked) var links: Links
-    /// Segments that have arrived; kept for their memory.
-    @exclusivity(unchecked) var spareBuffers = UniqueDeque<ByteBuffer>()
-    @exclusivity(unchecked) var timerSerial: UInt64 = 0
-    @exclusivity(unchecked) var workSerial: UInt64 = 0
-
-    // Each with draws of its own, so that one's do not move another's.
-    @exclusivity(unchecked) var networkDraws: SeededGenerator
-    @exclusivity(unchecked) var diskDraws: SeededGenerator
-    @exclusivity(unchecked) var processDraws: SeededGenerator
-    @exclusivity(unchecked) var workloadDraws: SeededGenerator
-    @exclusivity(unchecked) var canaryDraws: SeededGenerator
-    @exclusivity(unchecked) var layoutDraws: SeededGenerator
-    @exclusivity(unchecked) var listingDraws: SeededGenerator
-    @exclusivity(unchecked) var faults: FaultDriver
-
-    let requests: RequestSource
-    /// Nil unless the workload makes ordered commands.
-    var commands: Commands?
-    /// Nil unless the workload makes transactions.
-    var transactions: Transactions?
-    /// Every key of the run: those of `requests`, then those that only steps name, and pages.
-    var keys: [ObjectKey]
-    @exclusivity(unchecked) var operationsLeft: Int
-    @exclusivity(unchecked) var doorCalls: [ReplyToken: DoorCaller] = [:]
-    /// The answers to requests that are not recorded, where somebody wants them.
-    var asideReplies: [ReplyToken: ClientReply]?
-    /// How many tokens were given to requests at doors.
-    var tokens: UInt64 = 0
-    var processNumbers: UInt32 = 0
-    @exclusivity(unchecked) var stage = Stage.bootstrap
-    var stageBegan: Int64 = 0
-    /// When an operator has last looked for records to write off.
-    var lastWriteOff: Int64 = 0
-    /// When a refill began, moved or was over.
-    var refillNews: Int64 = 0
-    /// The newest version that a survivor had when a majority was lost for ever, which happens once; nil: none was.
-    var survivingEpoch: Epoch?
-    /// A law that was broken before the eyes of the world, which ended the run.
-    var broken: Violation?
-    /// Whether all owners of all keys have come to hold the same.
-    var isEqual = false
-    /// What has not come about in time.
-    var pending: [String] = []
-    /// And why, in a word.
-    var stuckBecause = RunOutcome.ok
-    var convergence: ConvergenceState?
-    var listings = Listings()
-    @exclusivity(unchecked) var held: HeldObjects
-    /// Of each key of the type redis.
-    @exclusivity(unchecked) var removedSums: [ObjectKey: RemovedSums] = [:]
-    var script = ScriptState()
-    /// Where each node listens.
-    let nodeOfEndpoint: [Endpoint: Int]
-
+final class World {
     /// Where a run stands.
-    enum Stage: Equatable {
+    enum Stage: Comparable {
         /// Until every node has served for the first time.
         case bootstrap
-        /// The workload under faults.
+        /// A workload has the cluster to itself.
+        case preparing
+        /// The workloads under faults.
         case safety
         /// Faults are over: all must serve and be connected.
         case healing
@@ -116,97 +27,163 @@ public final class World {
         case over
     }
 
+    let plan: RunPlan
+    /// What the store promises under the plan's faults.
+    let promise: Promise
+    /// Nanoseconds since the world began.
+    private(set) var now: Int64 = 0
+    private(set) var stage = Stage.bootstrap
+    private(set) var stageBegan: Int64 = 0
+    /// A property that was broken before the eyes of the world, which ended the run.
+    private(set) var violation: Violation?
+
+    /// What the clients asked and were answered.
+    var history: History
+    var statistics = RunStatistics()
+    var probes = ProbeCounts()
+    var trace: Trace
+    var digest = RunDigest()
+    var draws: Draws
+    var observers = Observers()
+
+    let layouts: LayoutHistory
+    private(set) var nodes: [SimulatedNode] = []
+    private(set) var clients: [SimulatedClient] = []
+    private(set) var workloads: [any Workload] = []
+    private(set) lazy var network = Network(in: self)
+    private(set) lazy var keys = KeyTable(in: self)
+    private(set) lazy var faults = FaultInjector(in: self)
+    private(set) lazy var saboteur = Saboteur(in: self)
+    private(set) lazy var admin = Operator(in: self)
+    private(set) lazy var settling = Settling(in: self)
+
+    private var queue = EventQueue()
+    private var actions: [UInt64: () -> Void] = [:]
+    private var tokens: UInt64 = 0
+    private var processNumbers: UInt32 = 0
+
+    /// How often the run looks whether a stage is over.
+    static let stageStep: Int64 = 10_000_000
+
     /// - Parameter trace: what is written down for people.
-    public init(_ plan: RunPlan, trace: Trace = Trace()) throws(LayoutError) {
-        self.plan = plan
-        self.trace = trace
-        var draws = SeededGenerator(seed: plan.seed ^ 0x576f_726c_6421_0000)
-        networkDraws = draws.split()
-        diskDraws = draws.split()
-        processDraws = draws.split()
-        workloadDraws = draws.split()
-        canaryDraws = draws.split()
-        faults = FaultDriver(plan.faults, draws.split())
-        layoutDraws = draws.split()
-        listingDraws = draws.split()
-        layout = try Layout(first: plan.firstDefinition)
-        versions = [layout]
-        requests = RequestSource(plan: plan.workload, bucketTypes: plan.definition.bucketTypes)
-        keys = requests.keys
-        history = History(rules: plan.rules)
-        links = Links(
-            processes: plan.machines + plan.workload.clients, plan: plan.network, &networkDraws)
-        operationsLeft = plan.workload.operations
-        held = HeldObjects(nodes: plan.machines)
-        var places: [Endpoint: Int] = [:]
-        for index in 0 ..< plan.machines { places[plan.member(index + 1).peer] = index }
-        nodeOfEndpoint = places
-        history.reserveCapacity(min(operationsLeft, 1 << 12) + 2 * keys.count)
-        for _ in 0 ..< processCount { unflushed.append(UniqueDeque()) }
-        for (key, kind) in zip(keys, requests.kinds) where plan.workload.embedding?.stored ?? kind == .redis {
-            removedSums[key] = RemovedSums()
-        }
-        commands = plan.workload.commands.map { Commands($0, requests) }
-        if let drawn = plan.workload.transactions {
-            transactions = Transactions(drawn, keys: keys)
-            keys.append(drawn.doomed)
-        }
-        makeNodes()
-        makeClients()
-        begin()
-    }
-
-    private func begin() {
+    init(_ plan: RunPlan, trace: Trace = Trace()) throws(LayoutError) {
+        (self.plan, self.trace, draws) = (plan, trace, Draws(seed: plan.seed))
+        layouts = LayoutHistory(first: try Layout(first: plan.firstDefinition), of: plan)
+        (history, promise) = (History(rules: plan.rules), plan.promise)
+        history.reserveCapacity(min(plan.workload.operations, 1 << 12))
+        nodes = (0 ..< plan.machines).map { SimulatedNode($0, in: self) }
+        layouts.findMembers(among: nodes)
+        clients = (0 ..< plan.workload.clients).map { SimulatedClient(plan.machines + $0, in: self) }
+        workloads = plan.makeWorkloads(in: self)
         for node in members {
-            let delay = plan.process.startWithin.nanoseconds
-            let at = delay > 0 ? Int64(processDraws.below(Int(delay))) : 0
-            queue.push(.start, node.index, detail: 0, at: at)
+            let delay = Int(plan.process.startWithin.nanoseconds)
+            node.start(after: TimeSpan(nanoseconds: delay > 0 ? Int64(draws.process.below(delay)) : 0))
         }
-        for client in clients { start(client) }
-        queue.push(.phase, 0, at: Self.phaseStep)
-        if plan.faults.fromTheStart { faults.schedule(into: &queue, at: 0) }
-        scheduleLayouts()
+        for client in clients { client.start() }
+        after(Self.stageStep) { [unowned self] in lookAtStage() }
+        admin.begin()
     }
 
-    /// How often the run looks whether a phase is over.
-    static let phaseStep: Int64 = 10_000_000
+    /// The callbacks of unanswered requests hold their nodes.
+    deinit {
+        for node in nodes { node.dropCallbacks() }
+        for client in clients { client.dropCallbacks() }
+    }
+
+    /// The nodes that the newest layout names.
+    var members: [SimulatedNode] { layouts.members }
+
+    // MARK: The loop
 
     /// Lets the next thing happen; false when the run is over.
-    public func step() -> Bool {
+    func step() -> Bool {
         guard stage != .over, let event = queue.pop() else { return false }
         precondition(event.time >= now, "time runs backwards: \(event.time) after \(now)")
         now = event.time
         statistics.events += 1
-        dispatch(event)
+        let subject = Int(event.subject)
+        switch event.kind {
+        case .deliver: network.deliver(to: Socket(rawValue: subject))
+        case .linger: network.endLinger(of: Socket(rawValue: subject))
+        case .notice: network.noticeBreak(at: Socket(rawValue: subject))
+        case .disk: nodes[subject].diskIsDone(event.detail)
+        case .tick: nodes[subject].tickIsDue()
+        case .nodeTimer: nodes[subject].timerIsDue(event.detail)
+        case .dial: nodes[subject].peers.dial(Int(event.detail))
+        case .clientTimer: client(subject).timerIsDue(event.detail)
+        case .action: actions.removeValue(forKey: event.detail)?()
+        }
         return true
     }
 
-    private func dispatch(_ event: Event) {
-        let subject = Int(event.subject)
-        switch event.kind {
-        case .deliver: deliver(to: Socket(rawValue: subject), dueAt: event.time)
-        case .disk: diskDone(nodes[subject], event.detail)
-        case .tick: tickIsDue(nodes[subject])
-        case .nodeTimer: timerIsDue(nodes[subject], event.detail)
-        case .clientTimer: timerIsDue(clients[subject], event.detail)
-        case .session: nextRequest(of: Int(event.detail), life: event.subject)
-        case .patience: endPatience(of: Socket(rawValue: subject))
-        case .notice: noticeBreak(at: Socket(rawValue: subject))
-        case .dial: dial(nodes[subject], Int(event.detail))
-        case .start: startIsDue(nodes[subject], afterLife: event.detail)
-        case .fault: drawFault()
-        case .ambush: strike()
-        case .faultEnds: endFault(Int(event.detail))
-        case .operatorRestart: operatorRestarts(nodes[subject], life: event.detail)
-        case .phase: lookAtPhase()
-        case .script: playScript()
-        case .layout: lookAtLayout()
-        case .listing: lookAtListings()
+    /// Steps until the condition holds; false if the run is over before.
+    @discardableResult
+    func run(until isSo: () -> Bool = { false }) -> Bool {
+        while !isSo() {
+            guard step() else { return false }
         }
+        return true
+    }
+
+    /// Steps through so much virtual time.
+    func run(for span: TimeSpan) {
+        let end = now + span.nanoseconds
+        run { queue.earliest ?? .max > end }
+    }
+
+    /// The frequent events allocate nothing.
+    func schedule(_ kind: Event.Kind, _ subject: Int, detail: UInt64 = 0, at time: Int64) {
+        queue.push(kind, subject, detail: detail, at: time)
+    }
+
+    /// The action must not hold the world.
+    func after(_ nanoseconds: Int64, _ action: @escaping () -> Void) {
+        actions[queue.inserted] = action
+        queue.push(.action, 0, detail: queue.inserted, at: now + nanoseconds)
+    }
+
+    // MARK: Stages
+
+    private func lookAtStage() {
+        switch stage {
+        case .bootstrap:
+            let isUp = members.allSatisfy(\.hasServed) && allMembersAreConnected
+            guard isUp || now > plan.bounds.bootstrap.nanoseconds else { break }
+            stage = .preparing
+            fallthrough
+        case .preparing:
+            guard workloads.allSatisfy({ $0.prepare() }), stage != .over else { break }
+            enter(.safety)
+            for workload in workloads { workload.start() }
+            faults.start()
+        case .safety:
+            guard workloads.allSatisfy(\.isDone) || now > stageBegan + plan.bounds.safety.nanoseconds else { break }
+            enter(.healing)
+            statistics.safetyTime = now
+            for workload in workloads { workload.stop() }
+            faults.heal()
+        case .healing, .converging:
+            admin.writeOffLostRecords()
+            settling.look()
+        case .over: return
+        }
+        after(Self.stageStep) { [unowned self] in lookAtStage() }
+    }
+
+    func enter(_ next: Stage) {
+        guard stage != .over else { return }
+        (stage, stageBegan) = (next, now)
+        note("stage", "\(next)")
+    }
+
+    /// Ends the run at once: what comes behind such a violation says nothing any more.
+    func end(with violation: Violation) {
+        if stage != .over { self.violation = violation }
+        enter(.over)
     }
 
     /// The digest of all that has happened so far.
-    public var runDigest: UInt64 {
+    var runDigest: UInt64 {
         var whole = digest
         whole.mix(UInt64(bitPattern: now))
         whole.mix(queue.inserted)
@@ -214,29 +191,86 @@ public final class World {
         return whole.value
     }
 
-    /// How many processes there are: the nodes first, then the clients.
-    var processCount: Int { plan.machines + plan.workload.clients }
+    // MARK: Processes, numbered with the nodes first and the clients behind them
+
+    func node(_ member: MemberNumber) -> SimulatedNode? {
+        let index = RunPlan.index(of: member)
+        return nodes.indices.contains(index) ? nodes[index] : nil
+    }
+
+    func client(_ process: Int) -> SimulatedClient { clients[process - nodes.count] }
 
     func process(_ name: ProcessName) -> Int? {
         switch name {
-        case .member(let number): nodes.firstIndex { $0.member.number == number }
-        case .client(let number): clients.indices.contains(number) ? plan.machines + number : nil
+        case .member(let number): node(number)?.index
+        case .client(let number): clients.indices.contains(number) ? nodes.count + number : nil
         }
     }
 
     func name(_ process: Int) -> ProcessName {
-        process < plan.machines ? .member(nodes[process].member.number) : .client(process - plan.machines)
+        process < nodes.count ? .member(nodes[process].number) : .client(process - nodes.count)
     }
 
-    /// For a request at a door.
+    var allMembersAreConnected: Bool {
+        members.allSatisfy { node in members.allSatisfy { $0 === node || node.peers.isConnected(to: $0) } }
+    }
+
+    /// Whether every member that is up sees all others alive.
+    var allMembersAreAlive: Bool { members.allSatisfy { $0.machine?.seesAllAlive ?? true } }
+
+    /// Whether all others that are up see the member so.
+    func isSeen(_ member: MemberNumber, _ status: MemberStatus) -> Bool {
+        nodes.allSatisfy { node in
+            guard node.number != member, node.state == .up, let machine = node.machine else { return true }
+            return machine.standings.first { $0.member == member }?.status == status
+        }
+    }
+
+    // MARK: For the parts
+
+    /// What a right clock says.
+    var trueTime: WallTime { WallTime(milliseconds: ProcessClock.epoch + now / 1_000_000) }
+
     func nextToken() -> ReplyToken {
         tokens += 1
         return ReplyToken(rawValue: tokens)
     }
 
+    func nextProcess() -> ProcessNumber {
+        processNumbers += 1
+        return ProcessNumber(processNumbers)
+    }
+
+    /// Mixes what happens now into the digest.
+    func mix(_ what: UInt64) { digest.mix(UInt64(bitPattern: now) ^ what) }
+
     /// Writes a line where somebody wants to read it.
     @inline(__always)
-    func note(_ what: @autoclosure () -> String, _ process: Int, _ detail: @autoclosure () -> String) {
-        if trace.isOn { trace.add(now, "\(name(process))", what(), detail()) }
+    func note(_ what: String, at process: Int? = nil, _ detail: @autoclosure () -> String) {
+        if trace.isOn { trace.add(now, process.map { "\(name($0))" } ?? "--", what, detail()) }
     }
+}
+
+/// A generator for each part of the world, so that one's draws do not move another's.
+struct Draws {
+    var network, disk, process, workload, canary, faults, layout, listing: SeededGenerator
+
+    init(seed: UInt64) {
+        var all = SeededGenerator(seed: seed ^ 0x576f_726c_6421_0000)
+        (network, disk, process, workload) = (all.split(), all.split(), all.split(), all.split())
+        (canary, faults, layout, listing) = (all.split(), all.split(), all.split(), all.split())
+    }
+}
+
+/// What workloads want to see of the cluster's inside.
+struct Observers {
+    var started: [(SimulatedNode) -> Void] = []
+    var ticked: [(SimulatedNode) -> Void] = []
+    var clientStarted: [(SimulatedClient) -> Void] = []
+    /// A node is about to handle a write of the key.
+    var writes: [(ObjectKey) -> Void] = []
+    /// A member sends an object or an event to another.
+    var stores: [(Store) -> Void] = []
+    /// A key was read at all its owners, after the faults.
+    var finalReads: [(ObjectKey, CausalObject) -> Void] = []
 }
