@@ -11,9 +11,13 @@ enum Repository {
     static let root = Repository.root.path
 
     /// All scenario files, by their paths below `Scenarios`.
-    static let scenarios = ScenarioFile.files(under: "\(root)/Scenarios").map {
+    private static let files = ScenarioFile.files(under: "\(root)/Scenarios").map {
         String($0.dropFirst("\(root)/Scenarios/".count))
     }
+
+    static let processScenarios = files.filter { $0.hasPrefix("Operations/") || $0.hasPrefix("Measurements/") }
+    /// Those for the simulator.
+    static let scenarios = files.filter { !processScenarios.contains($0) }
 
     static func scenario(_ name: String) throws -> Scenario {
         try ScenarioFile.read("\(root)/Scenarios/\(name)")

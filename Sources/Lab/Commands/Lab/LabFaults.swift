@@ -103,7 +103,7 @@ extension StepAction {
     /// Whether it does something to the cluster, or waits for something of the cluster.
     fileprivate var isOfTheCluster: Bool {
         switch self {
-        case .request: return false
+        case .request, .process: return false
         case .await(let condition, within: _):
             switch condition {
             case .allServe, .serves, .isDown, .allConnected, .isSeen, .noHints: return true
@@ -122,7 +122,7 @@ extension StepAction {
         case .restart(let members): return Self.are(members.map { Self.name(.member($0)) }, "restarted")
         case .resume(let members): return Self.are(members.map { Self.name(.member($0)) }, "resumed")
         case .heal(let scope): return scope == .all ? "everything is healed" : "the \(scope.rawValue) are healed"
-        case .request, .await: return nil
+        case .request, .await, .process: return nil
         }
     }
 

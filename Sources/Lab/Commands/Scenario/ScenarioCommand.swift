@@ -41,7 +41,13 @@ struct ScenarioPaths: ParsableArguments {
     }
 
     /// All of them are read before anything is done with the first.
-    func scenarios() throws -> [Scenario] { try files().map(Scenario.init(namedOnCommandLine:)) }
+    func scenarios(setting settings: [String: String] = [:]) throws -> [Scenario] {
+        do {
+            return try files().flatMap { try ScenarioFile.variants(of: $0, setting: settings) }
+        } catch let error as ScenarioError {
+            throw CommandFailure(.badData, error.description.printable)
+        }
+    }
 }
 
 extension Scenario {
@@ -71,7 +77,7 @@ struct ScenarioCheckCommand: ParsableCommand {
         let files = try paths.files()
         for file in files {
             do throws(ScenarioError) {
-                _ = try ScenarioFile.read(file)
+                _ = try ScenarioFile.variants(of: file)
             } catch {
                 problems.append(error.description.printable)
             }
@@ -93,7 +99,7 @@ struct ScenarioListCommand: ParsableCommand {
     @Argument(help: "A folder.", completion: .directory) var folder = "Scenarios"
 
     func run() throws {
-        let scenarios = try ScenarioPaths.parse([folder]).scenarios()
+        let scenarios = try ScenarioPaths.parse([folder]).files().map(Scenario.init(namedOnCommandLine:))
         let width = scenarios.map(\.path.count).max() ?? 0
         for scenario in scenarios {
             let only = scenario.stages == ScenarioStage.allCases ? "" : " (\(scenario.stages[0].rawValue) only)"

@@ -22,6 +22,7 @@ struct ScenarioResult {
     var unknown = 0
     /// How long it took by the clock of its stage.
     var time = TimeSpan.zero
+    var measurements = Measurements()
     /// Lines, where they were asked for.
     var trace: [String] = []
 
@@ -46,13 +47,19 @@ struct ScenarioResult {
             "\(mark)  \(scenario.title.printable): seed \(seed), \(requests) requests (\(ok) ok, \(refused) refused, "
                 + "\(unknown) unknown), \(seconds) \(clock)"
         ]
+        let rows = measurements.rows
+        let width = rows.map(\.label.count).max() ?? 0
+        lines += rows.map {
+            "    \($0.label)\(String(repeating: " ", count: width - $0.label.count))  \($0.text)".printable
+        }
         guard status != .ok else { return lines }
         lines += violations.map { "  property violated: \($0)" }
         lines += pending.map { "  not converged: \($0)" }
         lines += unmet.map { "  \(scenario.path):\($0)".printable }
         lines.append(
             "  replay: \(ProgramName.text) scenario run \(scenario.path.shellQuoted) "
-                + "--on \(stage.rawValue) --seed \(seed) --trace")
+                + "--on \(stage.rawValue) --seed \(seed) --trace"
+                + scenario.parameters.map { " --set " + "\($0)=\($1)".shellQuoted }.sorted().joined().printable)
         return lines
     }
 
@@ -66,6 +73,7 @@ struct ScenarioResult {
             "\"refused\":\(refused)", "\"unknown\":\(unknown)", "\"milliseconds\":\(time.milliseconds)",
             "\"violations\":\(texts(violations))", "\"pending\":\(texts(pending))",
             "\"unmet\":\(texts(unmet.map(\.description)))",
+            "\"measurements\":{\(measurements.rows.map { "\($0.label.quoted):\($0.text.quoted)" }.joined(separator: ","))}",
         ]
         return "{\(fields.joined(separator: ","))}"
     }

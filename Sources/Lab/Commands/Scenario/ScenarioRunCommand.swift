@@ -21,6 +21,7 @@ struct ScenarioRunCommand: AsyncParsableCommand {
               coterie scenario run Scenarios/NodeDiesUnderLoad.yaml --on processes
               coterie scenario run Scenarios/TwoAgainstThree.yaml --seed 7 --trace
               coterie scenario run Scenarios --seeds 20 --json
+              coterie scenario run Scenarios/Operations/Backup.yaml --on processes --set keys=100000
             """)
 
     @OptionGroup var paths: ScenarioPaths
@@ -32,6 +33,8 @@ struct ScenarioRunCommand: AsyncParsableCommand {
             "On processes: nodes listen from this port on, as in coterie local up (0 takes free ones).",
             valueName: "port"))
     var basePort = 0
+    @Option(help: ArgumentHelp("Give a parameter of the scenarios another value.", valueName: "name=value"))
+    var set: [String] = []
     @Flag(help: "On processes: leave data and logs behind, and say where.") var keep = false
     @Flag(help: "Print each transition of the simulator, or each step on processes, one a line.") var trace = false
     @Flag(help: "Print one JSON object per run.") var json = false
@@ -44,10 +47,11 @@ struct ScenarioRunCommand: AsyncParsableCommand {
     func run() async throws {
         var worst = ExitStatus.ok
         var (plays, failures, left) = (0, 0, 0)
-        for scenario in try paths.scenarios() {
-            guard scenario.isPlayable(on: on) else {
+        for scenario in try scenarios() {
+            guard scenario.isPlayable(on: on), scenario.isInFolderRuns || paths.paths.contains(scenario.path) else {
                 left += 1
-                if !json { Output.standard.line("--  \(scenario.title.printable): not for \(on.rawValue)") }
+                let reason = scenario.isPlayable(on: on) ? "only when its file is named" : "not for \(on.rawValue)"
+                if !json { Output.standard.line("--  \(scenario.title.printable): \(reason)") }
                 continue
             }
             let first = seed ?? scenario.seed
@@ -65,6 +69,17 @@ struct ScenarioRunCommand: AsyncParsableCommand {
         }
         if worst != .ok { throw CommandFailure(worst, "") }
         guard plays > 0 else { throw CommandFailure(.failed, "nothing was played: no scenario is for \(on.rawValue)") }
+    }
+
+    private func scenarios() throws -> [Scenario] {
+        let pairs = set.map { $0.split(separator: "=", maxSplits: 1).map(String.init) }
+        let known = Set(set.isEmpty ? [] : try paths.scenarios().flatMap(\.parameters.keys))
+        for (text, pair) in zip(set, pairs) where pair.count != 2 || !known.contains(pair[0]) {
+            let names = known.isEmpty ? "none" : known.sorted().joined(separator: ", ")
+            throw CommandFailure(
+                .usage, "--set \(text): give NAME=VALUE for a parameter (there are: \(names))".printable)
+        }
+        return try paths.scenarios(setting: Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 })
     }
 
     private func play(_ scenario: Scenario, seed: UInt64) async throws -> ScenarioResult {

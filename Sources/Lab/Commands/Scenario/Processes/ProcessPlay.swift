@@ -24,6 +24,7 @@ final class ProcessPlay: Sendable {
     let recorder: HistoryRecorder
     let load: BlackBoxLoad
     let network: NetworkFaultBook
+    let calls: CallPlay
     let state: Mutex<State>
     private let begin = ContinuousClock().now
 
@@ -59,6 +60,7 @@ final class ProcessPlay: Sendable {
         self.recorder = recorder
         state = Mutex(State(generator: SeededGenerator(seed: seed)))
         network = NetworkFaultBook(faults: ClusterFaults(cluster: cluster), seed: seed, standing: standing)
+        calls = CallPlay(cluster: cluster, seed: seed)
         load = BlackBoxLoad(
             source: RequestSource(plan: plan, bucketTypes: layout.bucketTypes, bucket: ScenarioKey.bucket),
             recorder: recorder,
@@ -95,6 +97,7 @@ final class ProcessPlay: Sendable {
     private func end(_ loading: Task<Void, Never>, _ timing: Task<Void, Never>, cancelling: Bool) async {
         timing.cancel()
         load.stop()
+        await calls.close()
         let (requests, later) = state.withLock { ($0.underWay.values.map { $0 }, $0.pending) }
         for task in later { task.cancel() }
         if cancelling {
@@ -150,6 +153,7 @@ final class ProcessPlay: Sendable {
         case .resume(let members): for member in try members.map(member) { try await resume(member) }
         case .heal(let scope): try await heal(scope)
         case .request(let request): return try await ask(request, step)
+        case .process(let action): return try await calls.play(action, of: step)
         case .await(let condition, let within):
             let deadline = ContinuousClock().now + .nanoseconds(within.nanoseconds)
             guard try await wait(until: deadline, { await self.holds(condition) }) else {
@@ -261,6 +265,12 @@ final class ProcessPlay: Sendable {
         FinalReading(keys: keys, layout: layout, recorder: nil, clients: clients)
     }
 
+    /// Whether there is a history to check in the end. Calls are checked as they are made, and may have taken the cluster apart.
+    var hasHistory: Bool {
+        !scenario.hasCalls || scenario.workload != nil || !scenario.expectations.keys.isEmpty
+            || !state.withLock { $0.processes.isEmpty }
+    }
+
     /// Those of the workload, and those that only steps name.
     private var keys: [ObjectKey] {
         var keys = load.source.keys
@@ -287,6 +297,6 @@ final class ProcessPlay: Sendable {
         let unmet = scenario.expectations.unmet(by: recorder.history, except: steps, probes: nil) { key in
             final[key.objectKey].map { requests.observe($0.siblings ?? []) }
         }
-        return (missed + unmet).sorted { $0.place < $1.place }
+        return (missed + calls.record.unmet + unmet).sorted { $0.place < $1.place }
     }
 }

@@ -60,6 +60,9 @@ struct ProcessStage: Sendable {
         let directory = LocalDirectory(path)
         let file = try ClusterFile(scenario, basePort: base)
         try directory.write(file)
+        // A scenario's commands run in this directory, and find the cluster without `--data`.
+        try FileManager.default.createSymbolicLink(
+            atPath: "\(path)/\(KnownCluster.defaultDirectory)", withDestinationPath: ".")
         var cluster = LocalCluster(directory: directory, file: file)
         if let executable { cluster.executable = executable }
         return cluster
@@ -67,6 +70,16 @@ struct ProcessStage: Sendable {
 
     private func clear(_ cluster: LocalCluster) async {
         await cluster.kill(cluster.members)
+        // Commands may have added nodes, and made clusters in folders of their own.
+        for folder in (try? FileManager.default.contentsOfDirectory(atPath: cluster.directory.path)) ?? [] {
+            guard
+                let made = try? LocalCluster(
+                    in: LocalDirectory("\(cluster.directory.path)/\(folder)/\(KnownCluster.defaultDirectory)"))
+            else {
+                continue
+            }
+            await made.kill(made.members)
+        }
         if keepsData {
             Output.error.line("data and logs are in \(cluster.directory.path)")
         } else {
@@ -109,17 +122,26 @@ struct ProcessStage: Sendable {
     ) async throws -> ScenarioResult {
         let scenario = play.scenario
         var result = ScenarioResult(scenario: scenario, stage: .processes, seed: seed)
-        try await play.comeToRest()
-        let final = await play.finalReading.read()
-        try Task.checkCancellation()
-        let history = play.recorder.history
-        let verdict = BlackBoxVerdict(
-            history, layout: play.layout, final: final, lostDisks: play.lostDisks, rottenDisks: play.rottenDisks,
-            maximumSiblings: play.maximumSiblings)
-        result.violations = verdict.violations.map { $0.excerpt(of: history) }
-        result.pending = verdict.pending
-        result.unmet = play.unmet(final.final)
-        result.count(history)
+        var finalState = FinalState()
+        if play.hasHistory {
+            try await play.comeToRest()
+            let final = await play.finalReading.read()
+            try Task.checkCancellation()
+            let history = play.recorder.history
+            let verdict = BlackBoxVerdict(
+                history, layout: play.layout, final: final, lostDisks: play.lostDisks, rottenDisks: play.rottenDisks,
+                maximumSiblings: play.maximumSiblings)
+            result.violations = verdict.violations.map { $0.excerpt(of: history) }
+            result.pending = verdict.pending
+            finalState = final.final
+            result.count(history)
+        }
+        result.unmet = play.unmet(finalState)
+        let calls = play.calls.record
+        result.requests += calls.answered + calls.failed
+        result.ok += calls.answered
+        result.unknown += calls.failed
+        result.measurements = calls.measurements
         let elapsed = ContinuousClock().now - begin
         result.time = .milliseconds(Int64(elapsed.seconds * 1_000))
         if isTraced { result.trace = play.trace }
@@ -143,21 +165,13 @@ extension ClusterFile {
                 peer: Endpoint(host: "127.0.0.1", port: base + index),
                 http: Endpoint(host: "127.0.0.1", port: base + 1_000 + index))
         }
-        let given =
-            cluster.settings.map { ($0.name, $0.value) } + [
-                ("durability", SettingText.text(of: cluster.durability)), ("allowFaults", "true"),
-            ]
-        var settings: [SettingAssignment] = []
-        for (name, value) in given {
-            guard let setting = SettingsTable.named(name) else {
-                throw CommandFailure(.badConfiguration, "\(scenario.path): a node has no setting \(name)")
-            }
-            settings.append(SettingAssignment(setting, value, origin: .byDefault))
-        }
+        // Commands and foreign clients expect the bucket types of `coterie local up`.
+        let standard = scenario.hasCalls ? ClusterDefinition.standardBucketTypes(replicas: cluster.replicas) : []
+        let types = cluster.types + standard.filter { type in !cluster.types.contains { $0.name == type.name } }
         self.init(
             cluster: ClusterDefinition(
                 name: "scenario", partitions: cluster.partitions, replicas: cluster.replicas, members: members,
-                bucketTypes: cluster.types.isEmpty ? nil : cluster.types),
-            settings: settings)
+                bucketTypes: types.isEmpty ? nil : types),
+            settings: try scenario.nodeSettings())
     }
 }

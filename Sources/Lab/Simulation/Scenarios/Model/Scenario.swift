@@ -26,6 +26,10 @@ public struct Scenario: Hashable, Sendable {
     public var stages: [ScenarioStage]
     /// What is drawn where the runner names no other seed.
     public var seed: UInt64
+    /// The values that this reading of the file has for its `parameters`.
+    public var parameters: [String: String] = [:]
+    /// Whether a run of its folder plays it. A long one is played only when its file is named.
+    public var isInFolderRuns: Bool
     public var cluster: ScenarioCluster
     /// Nil: nobody asks but the steps.
     public var workload: WorkloadPlan?
@@ -34,6 +38,9 @@ public struct Scenario: Hashable, Sendable {
 
     /// Whether it can be played there.
     public func isPlayable(on stage: ScenarioStage) -> Bool { stages.contains(stage) }
+
+    /// Whether any step uses the cluster from outside.
+    public var hasCalls: Bool { timeline.contains { if case .process = $0.action { true } else { false } } }
 }
 
 /// The cluster of a scenario: members n1, n2, … under numbers from 1 on.

@@ -45,6 +45,8 @@ public enum StepAction: Hashable, Sendable {
     case request(DirectedRequest)
     /// Goes on when it is so; a scenario whose wait ends without it has failed.
     case await(AwaitCondition, within: TimeSpan)
+    /// The reader allows it only in a scenario that is not for the simulator.
+    case process(ProcessStep)
 }
 
 /// What a `heal` ends.

@@ -43,7 +43,7 @@ extension RunPlan {
             switch step.action {
             case .await(_, let within): length += within.nanoseconds
             case .request(let request): length += (request.timeout ?? .seconds(10)).nanoseconds
-            case .faults, .slowLink, .restart, .resume, .heal: break
+            case .faults, .slowLink, .restart, .resume, .heal, .process: break
             }
         }
         return length

@@ -18,6 +18,7 @@ extension StepAction {
             case .delete: "\(request.session) deletes \(request.key)"
             }
         case .await(let condition, within: _): "await \(condition)"
+        case .process(let step): step.line
         }
     }
 }

@@ -81,13 +81,14 @@ extension World {
         case .heal(let scope): heal(scope)
         case .request(let request): ask(request, step: script.next)
         case .await(_, let within): script.deadline = now + within.nanoseconds
+        case .process: preconditionFailure("the reader lets no such step into a scenario for the simulator")
         }
         return true
     }
 
     private func isDone(_ step: Step) -> Bool {
         switch step.action {
-        case .slowLink, .resume, .heal: true
+        case .slowLink, .resume, .heal, .process: true
         case .faults(let faults):
             faults.allSatisfy { if case .stop(let member, _) = $0 { hasStopped(member) } else { true } }
         case .restart(let members):

@@ -18,7 +18,7 @@ extension ScenarioCluster {
     /// More than a simulator or a laptop wants to run.
     static let mostNodes = 15
 
-    init(_ outline: Outline?, _ environmentOutline: Outline?) throws(ScenarioError) {
+    init(_ outline: Outline?, _ environmentOutline: Outline?, isSimulated: Bool) throws(ScenarioError) {
         self.init()
         if let environmentOutline { environment = try ScenarioEnvironment(reading: environmentOutline) }
         guard let outline else {
@@ -41,8 +41,8 @@ extension ScenarioCluster {
             types.append(type)
         }
         if let settingsOutline = fields["settings"] {
-            settings = try ScenarioSetting.read(settingsOutline)
-            if let problem = (try settingsProblem()) { throw fields.wrong("settings", problem) }
+            settings = try ScenarioSetting.read(settingsOutline, isSimulated: isSimulated)
+            if isSimulated, let problem = (try settingsProblem()) { throw fields.wrong("settings", problem) }
         }
     }
 

@@ -10,6 +10,7 @@ extension Scenario {
         var names: Set<String> = []
         var values: Set<String> = []
         var identified: [Int: DirectedRequest] = [:]
+        var background: [String: Place] = [:]
         var last = TimeSpan.zero
         for step in timeline {
             if case .at(let time) = step.time {
@@ -36,8 +37,20 @@ extension Scenario {
                 if let name = step.name { answered[name] = request }
             case .await(.answer(let name), within: _):
                 try refer(to: name, in: answered, "await", step.place)
+            case .process(.calls(let series)): if let name = step.name, !series.waits { background[name] = step.place }
+            case .process(.follow(let name, _, _)), .process(.end(let name)):
+                guard background[name] != nil else {
+                    let known = background.isEmpty ? "none" : background.keys.sorted().joined(separator: ", ")
+                    throw ScenarioError(
+                        "no step in the background is called \"\(name)\" (there are: \(known))", at: step.place)
+                }
+                // Its name is free again, so that a repetition can use it.
+                if case .process(.end) = step.action { (background[name], names) = (nil, names.subtracting([name])) }
             case .faults, .slowLink, .restart, .resume, .heal, .await: break
             }
+        }
+        if let (name, place) = background.min(by: { $0.value < $1.value }) {
+            throw ScenarioError("this step runs in the background, so a later one must be \"end: \(name)\"", at: place)
         }
         try checkExpectedValues(values)
         try checkWaits()

@@ -6,13 +6,15 @@ import CoterieRing
 
 extension Scenario {
     static let names = [
-        "title", "story", "stages", "seed", "cluster", "environment", "workload", "timeline", "expect",
+        "title", "story", "stages", "seed", "cluster", "environment", "workload", "timeline", "expect", "parameters",
+        "only by name",
     ]
 
     /// Reads a scenario. `path` names the file in errors and reports.
-    public init(_ outline: Outline, path: String) throws(ScenarioError) {
+    public init(_ outline: Outline, path: String, parameters: [String: String] = [:]) throws(ScenarioError) {
         do throws(ScenarioError) {
-            try self.init(reading: outline, path)
+            try self.init(reading: outline.filled(parameters), path)
+            self.parameters = parameters
         } catch {
             throw ScenarioError(error.reason, at: error.place, path: path)
         }
@@ -32,7 +34,9 @@ extension Scenario {
                 }
                 return seed
             } ?? 1
-        let cluster = try ScenarioCluster(fields["cluster"], fields["environment"])
+        isInFolderRuns = try fields.flag("only by name") != true
+        let cluster = try ScenarioCluster(
+            fields["cluster"], fields["environment"], isSimulated: stages.contains(.simulator))
         self.cluster = cluster
         workload = try fields["workload"].map { (outline) throws(ScenarioError) in
             try WorkloadPlan(reading: outline, cluster)
@@ -50,9 +54,9 @@ extension Scenario {
     private static func timeline(
         _ outline: Outline?, _ members: ScenarioMembers, on stages: [ScenarioStage]
     ) throws(ScenarioError) -> [Step] {
-        var steps: [Step] = []
-        for item in try outline?.list("timeline") ?? [] { steps.append(try Step(reading: item, members, on: stages)) }
-        return steps
+        var items: [Outline] = []
+        try outline?.unroll("timeline", into: &items)
+        return try items.map { (item) throws(ScenarioError) in try Step(reading: item, members, on: stages) }
     }
 
     private static func stages(_ fields: Fields) throws(ScenarioError) -> [ScenarioStage] {

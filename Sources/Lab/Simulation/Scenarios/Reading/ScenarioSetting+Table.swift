@@ -43,17 +43,20 @@ extension ScenarioSetting {
         ("storage.segmentBytes", count(\.storage.segmentBytes, 256 ... 1 << 30)),
     ]
 
-    /// The names that a scenario may use.
+    /// The names that a scenario for the simulator may use.
     public static let names = table.map(\.name)
 
-    static func read(_ outline: Outline) throws(ScenarioError) -> [ScenarioSetting] {
+    /// A scenario for processes alone may have any setting of a node. `ScenarioFile` checks those.
+    static func read(_ outline: Outline, isSimulated: Bool) throws(ScenarioError) -> [ScenarioSetting] {
         var settings: [ScenarioSetting] = []
         for pair in try Fields.pairs(outline, "settings") {
-            guard names.contains(pair.name) else { throw Fields.unknown(pair, in: "settings", known: names) }
+            guard !isSimulated || names.contains(pair.name) else {
+                throw Fields.unknown(pair, in: "settings", known: names)
+            }
             let setting = ScenarioSetting(
                 name: pair.name, value: try pair.value.text(pair.name), place: pair.value.place)
             var trial = RunPlan(seed: 1)
-            try setting.apply(to: &trial)
+            if isSimulated { try setting.apply(to: &trial) }
             settings.append(setting)
         }
         return settings

@@ -5,6 +5,13 @@ import CoterieRing
 
 extension Step {
     init(reading outline: Outline, _ members: ScenarioMembers, on stages: [ScenarioStage]) throws(ScenarioError) {
+        if let (step, fields) = try ProcessStep.read(outline) {
+            self.init(.process(step), at: outline.place, time: try Self.time(fields), name: try fields.text("name"))
+            guard stages.contains(.simulator) else { return }
+            throw ScenarioError(
+                "this step cannot be played on the simulator: write \"stages: [processes]\", or leave it out", at: place
+            )
+        }
         let action = try Self.actionName(outline)
         let known = ActionName.common + [action.rawValue] + action.parameters
         let fields = try Fields(outline, "a step that begins with \"\(action.rawValue)\"", known: known)
@@ -30,7 +37,7 @@ extension Step {
     /// The one name among a step's names that says what it does.
     private static func actionName(_ outline: Outline) throws(ScenarioError) -> ActionName {
         let pairs = try Fields.pairs(outline, "a step")
-        let known = ActionName.allCases.map(\.rawValue)
+        let known = ActionName.allCases.map(\.rawValue) + ProcessStep.names + ["repeat"]
         var found: ActionName?
         for pair in pairs {
             guard let action = ActionName(rawValue: pair.name) else { continue }

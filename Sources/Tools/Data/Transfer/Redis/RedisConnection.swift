@@ -7,13 +7,18 @@ import CoterieTransport
 import NIOCore
 import NIOPosix
 
-struct RedisConnection {
+package struct RedisConnection: Sendable {
     /// A command's name and its arguments.
-    typealias Command = [ByteBuffer]
+    package typealias Command = [ByteBuffer]
 
     private let channel: any Channel
     /// As messages call the server.
     let name: String
+
+    /// Connects without TLS or a login. The caller closes it.
+    package init(to endpoint: Endpoint) async throws {
+        try await self.init(to: RedisServer(endpoint: endpoint, tls: nil, user: nil, password: nil, database: nil))
+    }
 
     /// Connects and logs in.
     private init(to server: RedisServer) async throws {
@@ -64,10 +69,10 @@ struct RedisConnection {
         try await send([words.map { ByteBuffer(string: $0) }])[0]
     }
 
-    private func close() { channel.close(promise: nil) }
+    package func close() { channel.close(promise: nil) }
 
     /// - Returns: one reply for each command.
-    func send(_ commands: [Command]) async throws -> [RedisReply] {
+    package func send(_ commands: [Command]) async throws -> [RedisReply] {
         guard !commands.isEmpty else { return [] }
         var bytes = ByteBuffer()
         for words in commands {

@@ -2,7 +2,7 @@
 
 import NIOCore
 
-enum RedisReply: Equatable, Sendable {
+package enum RedisReply: Equatable, Sendable {
     /// A simple or a bulk string.
     case bytes(ByteBuffer)
     case integer(Int)
