@@ -151,7 +151,7 @@ $(RUFF):
 
 lint: $(RUFF)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests
-	$(RUFF) check --no-cache . $(addprefix Tests/Benchmarks/,bench.py races.py takeover.py zones.py) Tests/Benchmarks/matrix/*.py
+	$(RUFF) check --no-cache . Tests/Benchmarks/bench.py Tests/Benchmarks/matrix/*.py
 
 format:
 	$(SWIFT) format format --in-place --recursive --parallel Package.swift Sources Tests

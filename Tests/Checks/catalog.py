@@ -17,7 +17,6 @@ SCRIPTS = "Tests/Scripts"
 UNPRIVILEGED = f"{SCRIPTS}/unprivileged"
 OPERATION = f"{UNPRIVILEGED} python3 Tests/Operations"
 MAKE_BUILT = "make --no-print-directory --assume-old=release"
-ON_CLUSTER = f"{SCRIPTS}/on-cluster {COTERIE}"
 
 
 class Build(Enum):
@@ -45,6 +44,12 @@ class Check:
     build: Build = Build.RELEASE
     # System packages, by their names in Debian.
     packages: str = ""
+
+
+def scenarios(name: str, *files: str, packages: str = "") -> Check:
+    """Plays files under Scenarios on real processes. FLAGS="--set NAME=VALUE" changes their parameters."""
+    paths = " ".join(f"Scenarios/{file}.yaml" for file in files)
+    return Check(name, f"{UNPRIVILEGED} {COTERIE} scenario run {paths} --on processes", packages=packages)
 
 
 # Many sessions at nodes that are slow to wake, so that writes travel in batches.
@@ -124,10 +129,11 @@ def test() -> list[Check]:
         Check("runner", "cd Tests/Checks && python3 -m unittest test_run", build=Build.NOTHING),
         Check("demo", f"{MAKE_BUILT} demo"),
         Check("scenarios", f"{UNPRIVILEGED} {COTERIE} scenario run Scenarios --on processes"),
-        Check("backup", f"{OPERATION}/backup.py {COTERIE}"),
-        Check("feed", f"{OPERATION}/feed.py {COTERIE}"),
+        scenarios("backup", "Operations/Backup", "Operations/BackupOfHints"),
+        scenarios("feed", "Operations/Feed"),
         Check("alerts", f"{OPERATION}/alerts.py {COTERIE}", packages="redis-tools prometheus"),
         Check("clients/redis-tools", f"{SCRIPTS}/redis-tools {COTERIE} 20000", packages="redis-tools"),
+        scenarios("clients/simultaneous", "Operations/SimultaneousCommands"),
         Check("clients/redis-differential", f"{SCRIPTS}/redis-differential {COTERIE}", packages="redis-server"),
         Check(
             "clients/redis-libraries",
@@ -166,43 +172,33 @@ def soak() -> list[Check]:
     swarm = f"{COTERIE} sim swarm --from {FIRST_SEED} --minutes {os.environ['MINUTES']}"
     old = os.environ.get("OLD_COTERIE", f"{PRODUCTS}/6e9d7128/coterie")
     build_old = f"[ -x {old} ] || {SCRIPTS}/build-commit 6e9d7128 {os.path.dirname(old)} swift build"
-    # What remains of the deleted keys must be constant: the open segment, and those that wait for a checkpoint.
-    deletes = (
-        f"{ON_CLUSTER} --nodes 3 --durability os --storage-segment-bytes 8MiB --storage-checkpoint-bytes 8MiB"
-        " --replication-round-interval 1s --replication-markers-remembered 1000000"
-        f" -- {DEV} deletes --keys 1000000 --most 40000000"
-    )
     return [
         Check("tests", f"COTERIE_SEEDS=200 COTERIE_CRASH_ROUNDS=1000 {tests}", build=Build.TESTS),
         Check("connections", f"COTERIE_CONNECTIONS=10000 {tests} --filter HostileClientTests", build=Build.TESTS),
         Check("scenarios", f"{COTERIE} scenario run Scenarios --seeds 10"),
         *(Check(f"sim/{name}", f"{swarm} {options}") for name, options in LONG_SWARMS.items()),
         Check("demo", f"{COTERIE} demo --keys 100000 --seconds 60"),
-        Check("deletes", deletes, build=Build.DEV),
-        Check("trouble", f"{ON_CLUSTER} --nodes 5 --allow-faults -- {DEV} trouble", build=Build.DEV),
-        Check("contexts", f"python3 Tests/Models/retirement.py && {OPERATION}/contexts.py {COTERIE}"),
+        scenarios("deletes", "Operations/Deletes"),
+        scenarios("trouble", "Operations/Trouble"),
+        Check("contexts/model", "python3 Tests/Models/retirement.py", build=Build.NOTHING),
+        scenarios("contexts/nodes", "Operations/Contexts"),
         Check("upgrade", f"{build_old}; python3 Tests/StoredData/upgrade.py {old} {COTERIE}"),
         *(check for check in bench() if check.name in ("one-winner", "catch-up", "restarts")),
     ]
 
 
 def bench() -> list[Check]:
-    def script(name: str, path: str, packages: str = "") -> Check:
-        return Check(name, f"python3 Tests/{path} --coterie {COTERIE}", packages=packages)
-
-    def tool(name: str, cluster: str, options: str = "") -> Check:
-        return Check(name, f"{ON_CLUSTER} {cluster} -- {DEV} {name} {options}", build=Build.DEV)
-
     return [
-        script("matrix", "Benchmarks/bench.py"),
-        script("scale", "Benchmarks/scale.py", "redis-tools gcc"),
-        script("one-winner", "Benchmarks/races.py"),
-        script("restarts", "Benchmarks/restarts.py"),
-        script("tls-cost", "Security/tls_cost.py", "redis-tools"),
-        tool("rebalance", "--nodes 5 --durability os", "--keys 100000 --calm 60 --kill"),
-        # Three nodes with three replicas have no fallbacks, so anti-entropy alone repairs.
-        tool("catch-up", "--nodes 3 --durability os", "--present 100000 --changed 100000"),
-        tool("collections", "--nodes 3"),
-        Check("collection-costs", f"PYTHONPATH=Tests/Clients python3 Tests/Operations/collection_costs.py {COTERIE}"),
-        Check("index-costs", f"python3 Tests/Operations/index_costs.py {COTERIE}"),
+        Check("matrix", f"python3 Tests/Benchmarks/bench.py --coterie {COTERIE}"),
+        scenarios("scale", "Measurements/Scale/Loads", "Measurements/Scale/Commands", packages="redis-tools"),
+        scenarios("one-winner", "Operations/OneWinner"),
+        scenarios("restarts", "Operations/Restarts"),
+        scenarios("tls-cost", "Measurements/TLSCost", packages="redis-tools"),
+        scenarios("rebalance", "Measurements/Rebalance"),
+        scenarios("catch-up", "Measurements/CatchUp"),
+        scenarios("collections", "Measurements/Collections"),
+        scenarios("collection-costs", "Measurements/CollectionCosts"),
+        scenarios("index-costs", "Measurements/IndexCosts"),
+        scenarios("backup", "Measurements/Backup"),
+        scenarios("zones", "Measurements/Zones"),
     ]

@@ -16,18 +16,29 @@ class Reply(NamedTuple):
             return [leaf for part in self.value for leaf in part.leaves()]
         return [] if self.value is None or self.kind == "_" else [self.value]
 
+    def plain(self) -> Any:
+        """As numbers, texts and lists. An error is raised."""
+        if self.kind == "-":
+            raise OSError(self.value.decode())
+        if isinstance(self.value, list):
+            return [part.plain() for part in self.value]
+        return self.value if self.value is None else int(self.value) if self.kind == ":" else self.value.decode()
+
     def __repr__(self) -> str:
         return f"{self.kind}{self.value!r}"
 
 
 class Connection:
-    def __init__(self, port: int, protocol: int, database: int) -> None:
+    def __init__(self, port: int, protocol: int = 2, database: int = 0) -> None:
         with socket.create_connection(("127.0.0.1", port), timeout=30) as connection:
             self.file = connection.makefile("rwb")
         for words in (["HELLO", str(protocol)], ["SELECT", str(database)]):
             reply = self.ask(words)
             if reply.kind == "-":
                 raise ConnectionError(f"{words} on port {port}: {reply}")
+
+    def __call__(self, *words: object) -> Any:
+        return self.ask([str(word) for word in words]).plain()
 
     def ask(self, words: Sequence[str | bytes]) -> Reply:
         parts = [word.encode("latin-1") if isinstance(word, str) else word for word in words]

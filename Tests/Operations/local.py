@@ -1,4 +1,4 @@
-"""A temporary local cluster, for the scripts beside this one."""
+"""A temporary local cluster, for every Python script that needs one."""
 
 import contextlib
 import json
@@ -29,10 +29,16 @@ class Cluster:
         members = json.loads(self.run("cluster status --json"))["layout"]["members"]
         return [int(re.sub(".*:", "", member[kind])) for member in members]
 
+    def pids(self) -> list[int]:
+        return [int(file.read_text().split()[0]) for file in sorted(self.folder.glob(".coterie/*/pid"))]
+
 
 @contextlib.contextmanager
-def cluster(coterie: Path, nodes: int, flags: str = "") -> Iterator[Cluster]:
-    with tempfile.TemporaryDirectory(prefix="coterie-") as folder:
+def cluster(coterie: Path, nodes: int, flags: str = "", within: Path | None = None) -> Iterator[Cluster]:
+    """`within` chooses the disk."""
+    if within:
+        within.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="coterie-", dir=within) as folder:
         made = Cluster(coterie, Path(folder))
         try:
             made.run(f"local up --nodes {nodes} --base-port 0 --detach {flags}")

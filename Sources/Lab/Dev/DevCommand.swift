@@ -2,7 +2,6 @@
 
 import ArgumentParser
 import CoterieCommandSupport
-import CoterieOperatingCommands
 
 struct DevCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -10,12 +9,6 @@ struct DevCommand: ParsableCommand {
         groupedSubcommands: [
             CommandGroup(name: "Profiling", subcommands: [PartsCommand.self]),
             CommandGroup(name: "Crash test", subcommands: [CrashWriterCommand.self, CrashVerifyCommand.self]),
-            CommandGroup(
-                name: "Local cluster",
-                subcommands: [
-                    DeletesCommand.self, TroubleCommand.self, RebalanceCommand.self, CatchUpCommand.self,
-                    CollectionsCommand.self, OperatingCommands.serve,
-                ]),
         ])
 }
 

@@ -8,9 +8,11 @@ import time
 from array import array
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from pathlib import Path
 
-from clusters import await_port, cluster, free_port
-from resp import Client
+from clusters import await_port, free_port
+from local import cluster
+from resp_connection import Connection
 
 from .operations import numeral
 
@@ -50,7 +52,7 @@ class Servers:
         """For each port, the keys that a cluster-aware client sends there. A key's number is its hash tag."""
         if keys not in self._owned:
             port_of = {}
-            for first, last, (_, port, *_), *_ in Client(self.redis_ports[0])("CLUSTER", "SLOTS"):
+            for first, last, (_, port, *_), *_ in Connection(self.redis_ports[0])("CLUSTER", "SLOTS"):
                 port_of |= dict.fromkeys(range(first, last + 1), port - CLUSTER_PORT_OFFSET)
             owned = {port: array("I") for port in self.redis_ports}
             for key in range(keys):
@@ -61,8 +63,8 @@ class Servers:
 
 @contextlib.contextmanager
 def coterie(binary: str, directory: str, nodes: int) -> Iterator[Servers]:
-    with cluster(binary, directory, nodes) as target:
-        yield Servers(target.pids, target.ports)
+    with cluster(Path(binary), nodes, within=Path(directory)) as made:
+        yield Servers(made.pids(), made.ports("redis"))
 
 
 @contextlib.contextmanager
@@ -72,7 +74,7 @@ def valkey(directory: str) -> Iterator[Servers]:
         pid, port = stack.enter_context(valkey_server(f"{directory}/primary"))
         follow = ("--replicaof", "127.0.0.1", str(port))
         replicas = [stack.enter_context(valkey_server(f"{directory}/replica{n}", *follow))[0] for n in (1, 2)]
-        client = Client(port)
+        client = Connection(port)
         client("SET", "ready", 1)
         if client("WAITAOF", 1, 2, 20_000) != [1, 2]:
             raise SystemExit("Valkey's replicas did not connect")

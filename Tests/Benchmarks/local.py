@@ -1,0 +1,1 @@
+../Operations/local.py

@@ -1,0 +1,1 @@
+../Clients/resp_connection.py
