@@ -122,7 +122,7 @@ def simulator() -> list[Check]:
 
 def test() -> list[Check]:
     """All but the Swift tests, which are listed once they are built."""
-    harness = "cd Tests/Benchmarks && python3 -m unittest matrix.test_figures matrix.test_replay"
+    harness = "cd Tests/Benchmarks && python3 -m unittest matrix.test_figures"
     checks = [
         Check("lint", f"{MAKE_BUILT} lint", Kind.FETCHES, Build.NOTHING),
         Check("bench-harness", harness, build=Build.NOTHING),
@@ -189,7 +189,7 @@ def soak() -> list[Check]:
 
 def bench() -> list[Check]:
     return [
-        Check("matrix", f"python3 Tests/Benchmarks/bench.py --coterie {COTERIE}"),
+        Check("matrix", f"python3 Tests/Benchmarks/bench.py --coterie {COTERIE} --generator {DEV}", build=Build.DEV),
         scenarios("scale", "Measurements/Scale/Loads", "Measurements/Scale/Commands", packages="redis-tools"),
         scenarios("one-winner", "Operations/OneWinner"),
         scenarios("restarts", "Operations/Restarts"),

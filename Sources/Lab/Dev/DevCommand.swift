@@ -7,7 +7,7 @@ struct DevCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "coterie-dev", abstract: "Tools for developing Coterie.",
         groupedSubcommands: [
-            CommandGroup(name: "Profiling", subcommands: [PartsCommand.self]),
+            CommandGroup(name: "Profiling", subcommands: [PartsCommand.self, ReplayCommand.self]),
             CommandGroup(name: "Crash test", subcommands: [CrashWriterCommand.self, CrashVerifyCommand.self]),
         ])
 }
