@@ -338,9 +338,9 @@ let package = Package(
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire", "CoterieStorage", "CoterieRedisCommands", "CoterieLoad",
-                "CoterieNodeMachine", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
+                "CoterieNodeMachine", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport",
                 "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
-                "CoterieOperatingCommands", "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
+                "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
             ], path: "Sources/Lab/Dev", swiftSettings: strict, linkerSettings: staticRuntime),
 
         // The repository's folder, and how many seeds the random tests take.

@@ -8,7 +8,7 @@ import Foundation
 import Testing
 
 enum Repository {
-    static let root = Repository.root.path
+    static let root = CoterieTestSupport.Repository.root.path
 
     /// All scenario files, by their paths below `Scenarios`.
     private static let files = ScenarioFile.files(under: "\(root)/Scenarios").map {
