@@ -16,8 +16,8 @@ cluster:
 timeline:
   - repeat:
       - {load: [put, get], flags: [--type lww_n1 --keys $keys, --type lww_n2 --keys $keys, --type lww --keys $keys]}
-      - {load: [put, get], flags: [--type lww --keys $keys --value-size 1024, --type lww --keys $(keys // 10) --value-size 32768]}
-      - {load: [put, get], flags: [--type lww --keys $(keys // 200) --value-size 1048576, --type lww --keys 1]}
+      - {load: [put, get], flags: [--type lww --keys $keys --value-size 1024 --bucket 1024, --type lww --keys $(keys // 10) --value-size 32768 --bucket 32768]}
+      - {load: [put, get], flags: [--type lww --keys $(keys // 200) --value-size 1048576 --bucket 1048576, --type lww --keys 1]}
       - {load: [put, get], flags: --type lww --keys $keys --distribution zipfian}
       - {load: [put, get], flags: [--type lww --keys $keys --connections 1 --pipeline 1, --type lww --keys $keys --pipeline 250]}
       - {load: [ycsb-a, ycsb-b, ycsb-c, ycsb-d, ycsb-f], flags: --type lww --keys $keys}

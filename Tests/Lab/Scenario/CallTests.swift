@@ -50,7 +50,7 @@ import Testing
         (timeline("calls: [kill: n1]"), "6:13: a call must do something (known: run, redis, "),
         (timeline("{repeat: 200, steps: [{repeat: 200, steps: [kill: n1]}]}"), "6:36: repeat: makes more than"),
         ("cluster: {settings: {loops: 2}}\n" + timeline("kill: n1"), "4:29: \"loops\" is not known in settings"),
-        ("cluster: {settings: {eventLoops: x}}\n" + timeline("kill: n1"), "4:34: eventLoops"),
+        ("cluster: {settings: {eventLoops: x}}\n" + timeline("kill: n1"), "4:34: is not a whole number"),
     ])
     func anErrorNamesItsPlace(_ text: String, _ beginning: String) {
         let error = #expect(throws: ScenarioError.self) { try scenario(text) }
