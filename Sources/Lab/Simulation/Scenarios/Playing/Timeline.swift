@@ -143,13 +143,14 @@ final class Timeline: Workload {
             faults.end { [.slowDisk, .fullDisk, .failingFsyncs, .failingAppends, .failingReads].contains($0.kind) }
         case .request(let request): ask(request, in: step)
         case .await(_, let within): deadline = world.now + within.nanoseconds
+        case .process: preconditionFailure("the reader lets no such step into a scenario for the simulator")
         }
         return true
     }
 
     private func isOver(_ step: Step) -> Bool {
         switch step.action {
-        case .slowLink, .resume, .heal: true
+        case .slowLink, .resume, .heal, .process: true
         case .faults(let faults):
             faults.allSatisfy { if case .stop(let member, _) = $0 { hasStopped(member) } else { true } }
         case .restart(let members): members.allSatisfy { hasStopped($0) && world.node($0)?.state != .down }
