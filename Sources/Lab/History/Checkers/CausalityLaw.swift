@@ -9,7 +9,7 @@
 // - contexts are closed: whoever has seen a write has seen what it had seen.
 //
 // Source: Almeida, Baquero, Gonçalves, Preguiça and Fonte, "Scalable and accurate causality tracking for eventually
-// consistent stores" (2014); design, sections 4 and 9. O(answers × (replicas × log writes + siblings)) per key.
+// consistent stores" (2014); Rules, sections 4 and 9. O(answers × (replicas × log writes + siblings)) per key.
 
 import CoterieCausality
 import CoteriePrimitives

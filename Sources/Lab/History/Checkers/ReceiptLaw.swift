@@ -1,7 +1,7 @@
 // Receipts tell the truth: the counts are those of the responders, an answer that is ok has met what it was asked,
 // members are distinct and of the layout, the epoch is one that was decided.
 //
-// Source: design, sections 1 and 5; INV 16 (success counts acknowledgements of the right class), INV 24 (owners are
+// Source: Rules, sections 1 and 5; INV 16 (success counts acknowledgements of the right class), INV 24 (owners are
 // told from fallbacks). O(responders) per receipt. That the named replicas really have the write is what
 // `LostWritesLaw` and `RegularityLaw` show, which believe what receipts claim.
 

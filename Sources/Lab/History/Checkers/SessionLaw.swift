@@ -2,7 +2,7 @@
 // writes and never less than it has read (read-your-writes, monotonic reads).
 //
 // Source: Terry, Demers, Petersen, Spreitzer, Theimer and Welch, "Session Guarantees for Weakly Consistent Replicated
-// Data" (1994); design, section 4, rule 14. O(answers × entries) per key.
+// Data" (1994); Rules, section 4, rule 14. O(answers × entries) per key.
 
 import CoterieCausality
 import CoteriePrimitives

@@ -1,4 +1,4 @@
-// Ordered commands are linearizable (design, section 10).
+// Ordered commands are linearizable (Rules, section 10).
 //
 // What must hold, for each key:
 // - **Ordered commands and majority reads have one order** that respects real time. A command that was not applied never takes effect, and

@@ -1,4 +1,4 @@
-// Transactions are strictly serializable (design, section 10).
+// Transactions are strictly serializable (Rules, section 10).
 //
 // What must hold, for the keys of one group:
 // - **All transactions have one order** that respects real time. Each takes effect wholly or not at all. One that was refused or has failed
