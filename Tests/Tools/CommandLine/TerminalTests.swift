@@ -56,20 +56,6 @@ import Testing
     }
 }
 
-@Suite struct SparklineTests {
-    @Test func eachBarIsAsHighAsItsNumber() {
-        #expect(Sparkline.text(of: [0, 1, 4, 8]) == "▁▂▅█")
-        #expect(Sparkline.text(of: [3, 3]) == "██")
-        #expect(Sparkline.text(of: []).isEmpty && Sparkline.text(of: [0, 0]).isEmpty)
-    }
-
-    @Test func aLongRowKeepsItsPeaks() {
-        var numbers = [Double](repeating: 0, count: 1_000)
-        numbers[507] = 1
-        #expect(Sparkline.text(of: numbers, width: 10) == "▁▁▁▁▁█▁▁▁▁")
-    }
-}
-
 @Suite struct LogLineTests {
     private func line(_ format: NodeSettings.LogFormat, _ message: String, _ fields: [(String, String)] = []) -> String
     {

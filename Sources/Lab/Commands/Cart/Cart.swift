@@ -3,7 +3,7 @@
 //
 // Each addition is a counter of its own, a *lot*, in an inner map that has the item's name. A removal takes from the lots that it
 // has read, and a lot below zero counts as empty. So overlapping removals cannot take an addition that neither has seen.
-// The cart's page keeps the same fields (CartPage+Carts.swift).
+// The cart's page keeps the same fields (carts.js).
 //
 // Rejected: one counter for each item. Two overlapping removals of two units from three leave it at -1, which hides the next addition.
 

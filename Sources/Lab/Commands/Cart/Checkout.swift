@@ -1,4 +1,4 @@
-// Buys the contents of a cart exactly once. The cart's page does the same over HTTP (CartPage+Carts.swift).
+// Buys the contents of a cart exactly once. The cart's page does the same over HTTP (carts.js).
 //
 // The cart's map also holds the number of the next checkout, its *turn*, and the latest orders. One update empties what a read saw,
 // records that as an order and advances the turn. Its operation id is made from the turn, so it is an ordered command, and of all

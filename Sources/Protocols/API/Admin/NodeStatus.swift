@@ -44,7 +44,9 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     /// wait to be read, `ms_since_last_pass` where there was one.
     public var scrub: [String: Int] = [:]
     /// What became of deletes.
-    public var deletes: Deletes?
+    public var deletes = Deletes(
+        round: 0, wantedRound: 0, waiting: 0, resting: 0, noted: 0, isSearching: false, unadvertised: [], behind: [],
+        sinceMilliseconds: nil)
     /// How far a change of the members is; absent while no slot moves.
     public var transition: Transition?
     /// The budget for background work.

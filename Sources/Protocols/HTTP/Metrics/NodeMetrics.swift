@@ -89,7 +89,7 @@ extension MetricsText {
             status.transition?.cluster.left ?? 0)
         add(
             .gauge, "coterie_tombstones", "Deleted keys whose records are not reclaimed yet.",
-            status.deletes.map { $0.waiting + $0.resting })
+            status.deletes.waiting + status.deletes.resting)
     }
 
     private mutating func addResources(_ measured: Measurements, _ status: NodeStatus) {

@@ -123,7 +123,7 @@ final class HTTPGateway: AdminGateway {
         described.network = network.statistics.named
         described.certificate = credentials?.status
         described.deletes = deletes(status.reclaim)
-        if let hindrance = described.deletes?.hindrance {
+        if let hindrance = described.deletes.hindrance {
             described.waiting.append(
                 NodeStatus.Waiting(
                     what: "deletes to be reclaimed", why: hindrance,
