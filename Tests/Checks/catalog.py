@@ -170,8 +170,8 @@ def test() -> list[Check]:
 def soak() -> list[Check]:
     tests = f"{UNPRIVILEGED} {SWIFT_TESTS} --no-parallel"
     swarm = f"{COTERIE} sim swarm --from {FIRST_SEED} --minutes {os.environ['MINUTES']}"
-    old = os.environ.get("OLD_COTERIE", f"{PRODUCTS}/6e9d7128/coterie")
-    build_old = f"[ -x {old} ] || {SCRIPTS}/build-commit 6e9d7128 {os.path.dirname(old)} swift build"
+    old = os.environ.get("OLD_COTERIE", f"{PRODUCTS}/34e66da1/coterie")
+    build_old = f"[ -x {old} ] || {SCRIPTS}/build-commit 34e66da1 {os.path.dirname(old)} swift build"
     return [
         Check("tests", f"COTERIE_SEEDS=200 COTERIE_CRASH_ROUNDS=1000 {tests}", build=Build.TESTS),
         Check("connections", f"COTERIE_CONNECTIONS=10000 {tests} --filter HostileClientTests", build=Build.TESTS),

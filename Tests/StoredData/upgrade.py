@@ -1,6 +1,6 @@
 """Follows docs/operating/upgrade.md on four real nodes, and compares all data after each of its sections.
 
-    python3 Tests/StoredData/upgrade.py PATH/TO/coterie-of-6e9d7128 PATH/TO/coterie
+    python3 Tests/StoredData/upgrade.py PATH/TO/coterie-of-0.1.0 PATH/TO/coterie
 
 The old binary writes what basics.py writes: every kind of value, with hints and tombstones still pending.
 """
@@ -43,8 +43,8 @@ def rebuilt_nodes() -> list[str]:
     return [line for line in lines if any(sign in line for sign in signs)]
 
 
-def from_the_old_commit(old: Path, new: Path) -> None:
-    print("From commit 6e9d7128")
+def from_the_last_release(old: Path, new: Path) -> None:
+    print("From 0.1.0 to 0.2.0")
     exposed = f"{serve('n1')} --listen-host 0.0.0.0"
     require(lambda: failure(new, exposed, 78), "without credentials or `insecure`, a node refuses a network", 0)
     add_settings(f"insecure: true\nhttp:\n  allowedHosts: {PROXY}\n")
@@ -77,11 +77,11 @@ def to_secured(new: Path) -> None:
         del os.environ[name]
 
 
-def going_back(old: Path, reads: list[Check]) -> None:
+def going_back(old: Path) -> None:
     print("Going back")
     with running(old, NODES):
         require(lambda: not_serving(old), "all nodes serve from the copies")
-        compare(OPEN, reads, "the data is as before the upgrade")
+        compare(OPEN, basics.reads, "the data is as before the upgrade")
 
 
 def main() -> None:
@@ -96,14 +96,12 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as scratch:
         cluster, copy = Path(scratch, "cluster"), Path(scratch, "copy")
         basics.fill(old, cluster)
-        # The old commit tells index names apart by case.
-        reads = [check for check in basics.reads if "/userid_bin/" not in check.get("path", "")]
         shutil.copytree(cluster, copy)
         os.chdir(cluster)
-        from_the_old_commit(old, new)
+        from_the_last_release(old, new)
         to_secured(new)
         os.chdir(copy)
-        going_back(old, reads)
+        going_back(old)
 
 
 if __name__ == "__main__":
