@@ -6,7 +6,7 @@ package final class PipedProcess: Sendable {
     /// The lines of its two streams, without their line feeds. Each ends when the child closes it.
     package let output: AsyncStream<String>
     package let errors: AsyncStream<String>
-    private let pid: Int32
+    package let pid: Int32
     private let input: FileHandle
 
     /// Owns the descriptors from here on.
@@ -17,12 +17,14 @@ package final class PipedProcess: Sendable {
     }
 
     /// The line is lost if the child has just died, which `wait` reports.
-    package func send(line: String) { try? input.write(contentsOf: Data((line + "\n").utf8)) }
+    package func send(line: String) { send(line + "\n") }
+
+    package func send(_ text: String) { try? input.write(contentsOf: Data(text.utf8)) }
 
     package func closeInput() { try? input.close() }
 
     /// Only before `wait`, after which the id may be another process's.
-    package func kill() { Foundation.kill(pid, SIGKILL) }
+    package func kill(with signal: Int32 = SIGKILL) { Foundation.kill(pid, signal) }
 
     /// Its exit code, or the signal that ended it.
     package func wait() async -> (status: Int32, isSignal: Bool) {

@@ -3,7 +3,6 @@
 import CoterieCommandSupport
 import CoterieServer
 import Foundation
-import Subprocess
 import Synchronization
 
 /// The first value of each key, as text. It outlives the watchers that fill it.
@@ -17,7 +16,7 @@ final class FeedView: Sendable {
         let value: String?
         let siblings: [Sibling]?
 
-        init(_ line: ArraySlice<UInt8>) throws { self = try JSONDecoder().decode(Row.self, from: Data(line)) }
+        init(_ line: String) throws { self = try JSONDecoder().decode(Row.self, from: Data(line.utf8)) }
 
         var text: String? { deleted == true ? nil : value ?? siblings?.first?.value }
     }
@@ -30,7 +29,7 @@ final class FeedView: Sendable {
     /// was not saved.
     func watch(_ words: [String], _ program: ScenarioProgram, _ progress: CallPlay.Progress) async throws -> CallAnswer
     {
-        let ending = try await program.run(["coterie", "watch", "--json"] + words, endedBy: .kill) { line in
+        let ending = try await program.run(["coterie", "watch", "--json"] + words, endedBy: SIGKILL) { line in
             let row = try Row(line)
             values.withLock { $0[row.key] = row.text }
             progress.rounds.add(1, ordering: .relaxed)
@@ -43,7 +42,7 @@ final class FeedView: Sendable {
 
     func compare(withExportOf words: [String], _ program: ScenarioProgram) async throws -> CallAnswer {
         var stored: [String: String] = [:]
-        let ending = try await program.run(["coterie", "export"] + words, endedBy: .interrupt) { line in
+        let ending = try await program.run(["coterie", "export"] + words, endedBy: SIGINT) { line in
             let row = try Row(line)
             stored[row.key] = row.text
         }

@@ -1,17 +1,11 @@
 // The programs that a scenario runs, in the directory of its cluster.
 
 import CoterieCommandSupport
+import CoterieOperatingCommands
 import CoterieServer
 import CoterieSimulation
 import Foundation
-import Subprocess
 import Synchronization
-
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
 
 /// Runs one program to its end.
 struct ScenarioProgram: Sendable {
@@ -32,9 +26,7 @@ struct ScenarioProgram: Sendable {
     /// Answers with the standard output, followed by the standard error. The numbers of a JSON output are figures.
     func run(_ words: [String], input: String, expecting code: Int) async throws -> CallAnswer {
         var lines: [String] = []
-        let ending = try await run(words, input: input, endedBy: .interrupt, wholeLinesOnly: false) {
-            lines.append(String(decoding: $0, as: UTF8.self))
-        }
+        let ending = try await run(words, input: input, endedBy: SIGINT) { lines.append($0) }
         let output = lines.joined(separator: "\n")
         let text = "\(output)\n\(ending.errors)".trimmingCharacters(in: .whitespacesAndNewlines)
         guard ending.code == code || isEnding && ending.code == ExitStatus.interrupted.rawValue else {
@@ -48,8 +40,7 @@ struct ScenarioProgram: Sendable {
     }
 
     func run(
-        _ words: [String], input: String = "", endedBy signal: Signal, wholeLinesOnly: Bool = true,
-        onLine: (ArraySlice<UInt8>) throws -> Void
+        _ words: [String], input: String = "", endedBy signal: Int32, onLine: (String) throws -> Void
     ) async throws -> Ending {
         // The reader has checked the first word as it is written, but a variable may have made it longer.
         guard let name = words.first, Call.programs.contains(name) else {
@@ -58,46 +49,37 @@ struct ScenarioProgram: Sendable {
         try LocalFiles.makeDirectory(directory)
         // The caller's login and settings are for another cluster.
         let foreign = ProcessInfo.processInfo.environment.keys.filter { $0.hasPrefix("COTERIE_") }
-        let removed = Dictionary(
-            uniqueKeysWithValues: foreign.map { (Environment.Key(stringLiteral: $0), String?.none) })
-        let result = try await Subprocess.run(
-            name == "coterie" ? .path(FilePath(URL(fileURLWithPath: coterie).path)) : .name(name),
-            arguments: Arguments(Array(words.dropFirst())), environment: .inherit.updating(removed),
-            workingDirectory: FilePath(directory), input: .array(Array(input.utf8)), output: .sequence,
-            error: .string(limit: 64 << 20)
-        ) { child in
-            try await withThrowingTaskGroup(of: Int.self) { group in
-                group.addTask {
-                    var (peak, isSignalled) = (0, false)
-                    while (try? await Task.sleep(for: .milliseconds(20))) != nil {
-                        peak = Self.peakBytes(of: child.processIdentifier.value) ?? peak
-                        guard isEnding, !isSignalled else { continue }
-                        try? child.send(signal: signal)
-                        isSignalled = true
-                    }
-                    return peak
-                }
-                var rest: [UInt8] = []
-                for try await buffer in child.standardOutput {
-                    var (start, index) = (0, rest.count)
-                    buffer.withUnsafeBytes { rest += $0 }
-                    while let end = rest[index...].firstIndex(of: UInt8(ascii: "\n")) {
-                        try onLine(rest[start ..< end])
-                        (start, index) = (end + 1, end + 1)
-                    }
-                    rest.removeFirst(start)
-                }
-                if !wholeLinesOnly, !rest.isEmpty { try onLine(rest[...]) }
-                group.cancelAll()
-                return try await group.next() ?? 0
+        let removed = Dictionary(uniqueKeysWithValues: foreign.map { ($0, String?.none) })
+        let program = name == "coterie" ? URL(fileURLWithPath: coterie).path : name
+        // The shell only changes the directory and searches the path. It does not interpret the words.
+        let arguments = ["-c", #"cd -- "$0" && exec "$@""#, directory, program] + words.dropFirst()
+        let child = try Spawn(executable: "/bin/sh", arguments: arguments, environment: removed).startPiped()
+        async let errors = child.errors.reduce("") { $0 + $1 + "\n" }
+        let sampler = Task {
+            var (peak, isSignalled) = (0, false)
+            while (try? await Task.sleep(for: .milliseconds(20))) != nil {
+                peak = Self.peakBytes(of: child.pid) ?? peak
+                if isEnding, !exchange(&isSignalled, with: true) { child.kill(with: signal) }
             }
+            return peak
         }
-        let code =
-            switch result.terminationStatus {
-            case .exited(let code): Int(code)
-            case .signaled(let signal): 128 + Int(signal)
+        child.send(input)
+        child.closeInput()
+        var (failure, isLast): ((any Error)?, Bool) = (nil, true)
+        for await line in child.output {
+            guard failure == nil else {
+                isLast = false
+                break
             }
-        return Ending(code: code, errors: result.standardError, peakBytes: result.closureResult)
+            do { try onLine(line) } catch { failure = error }
+        }
+        if !isLast || Task.isCancelled { child.kill() }
+        sampler.cancel()
+        let peak = await sampler.value
+        let (status, isSignal) = await child.wait()
+        // A signal may cut off the last line.
+        if let failure, !(isLast && isSignal) { throw failure }
+        return Ending(code: Int(status) + (isSignal ? 128 : 0), errors: await errors, peakBytes: peak)
     }
 
     /// The most memory that a process has had (`VmHWM` of proc_pid_status(5)). Nil where the system does not tell.
