@@ -108,10 +108,32 @@ def absent_after(path: str, floor: str) -> Check:
     return {"path": f"{path}?r=1", "send": {"X-Coterie-Min-Context": floor}, "status": 404}
 
 
-def without_key(context: str) -> str:
-    """The same context in version 1, which is accepted for any key."""
-    content = b"\1" + base64.urlsafe_b64decode(context + "==")[1:-12]
-    return base64.b64encode(content + struct.pack(">I", zlib.crc32(content))).decode()
+def siphash(data: bytes, key: int) -> int:
+    """SipHash-2-4 under a key whose second half is 0."""
+    mask = 2**64 - 1
+    v = [key ^ 0x736F6D6570736575, 0x646F72616E646F6D, key ^ 0x6C7967656E657261, 0x7465646279746573]
+
+    def mix(rounds: int) -> None:
+        for a, b, bits in [(0, 1, 13), (2, 3, 16), (0, 3, 21), (2, 1, 17)] * rounds:
+            v[a] = (v[a] + v[b]) & mask
+            v[b] = (v[b] << bits | v[b] >> 64 - bits) & mask ^ v[a]
+            if b == 1:
+                v[a] = (v[a] << 32 | v[a] >> 32) & mask
+
+    for (word,) in struct.iter_unpack("<Q", data + bytes(7 - len(data) % 8) + bytes([len(data) % 256])):
+        v[3] ^= word
+        mix(2)
+        v[0] ^= word
+    v[2] ^= 0xFF
+    mix(4)
+    return v[0] ^ v[1] ^ v[2] ^ v[3]
+
+
+def for_key(context: str, key: str) -> str:
+    """The same context with the tag of another key of the bucket b (CausalContext.swift)."""
+    tag = siphash(f"default\0\1b\0\1{key}\0\1".encode(), int.from_bytes(b"key tag ", "big"))
+    content = base64.urlsafe_b64decode(context + "==")[:-12] + struct.pack(">Q", tag)
+    return base64.urlsafe_b64encode(content + struct.pack(">I", zlib.crc32(content))).decode().rstrip("=")
 
 
 def annotate_gone_key(cluster: Cluster) -> tuple[Check, int]:
@@ -131,7 +153,7 @@ def annotate_overwritten_key(cluster: Cluster, not_in: int) -> Check:
     written = http("PUT", f"{path}?w=2", "seen", TEXT | write_without_n3(cluster, path, owners=2))
     await_format("n3", "replayed annotation 2")
     # The key itself would meet the floor by its object, without the clock.
-    return absent_after(f"/buckets/b/keys/{neighbour}", without_key(written.headers["X-Coterie-Min-Context"]))
+    return absent_after(f"/buckets/b/keys/{neighbour}", for_key(written.headers["X-Coterie-Min-Context"], neighbour))
 
 
 def hint_for_n2(cluster: Cluster) -> Check:
