@@ -21,7 +21,7 @@ struct ScenarioRunCommand: AsyncParsableCommand {
               coterie scenario run Scenarios/NodeDiesUnderLoad.yaml --on processes
               coterie scenario run Scenarios/TwoAgainstThree.yaml --seed 7 --trace
               coterie scenario run Scenarios --seeds 20 --json
-              coterie scenario run Scenarios/Operations/Backup.yaml --on processes --set keys=100000
+              coterie scenario run Backup.yaml --on processes --set keys=100000
             """)
 
     @OptionGroup var paths: ScenarioPaths
