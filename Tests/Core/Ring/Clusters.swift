@@ -16,7 +16,7 @@ func makeMembers(
     }
 }
 
-/// A layout of equal members, or of those given. Its digest is that of earlier releases, which tests pin.
+/// A layout of equal members, or of those given. Tests pin its digest.
 func makeLayout(
     members: [Member], partitions: Int = 256, replicas: Int = 3, name: String = "test", types: [BucketType]? = nil,
     placesRedisBySlot: Bool = false

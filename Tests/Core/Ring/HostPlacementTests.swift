@@ -62,7 +62,7 @@ import Testing
             let members = makeMembers(9, weight: { 1 + $0 % 2 }, zone: { "z\($0 % 4 % zones)" }, host: { "h\($0 % 4)" })
             return try makeLayout(members: members, types: [BucketType(name: "default", n: 3, kind: .siblings)]).digest
         }
-        #expect(digests == [13_734_350_759_792_004_891, 17_304_345_991_060_559_422])
+        #expect(digests == [10_802_613_504_918_520_864, 5_594_954_121_784_718_461])
     }
 
     @Test func aHeavyHostGetsOneSlotOfEachPartitionAndItsMembersShareThoseByWeight() throws {

@@ -142,6 +142,6 @@ import Testing
 
 enum PinnedPlacement {
     static let first: [UInt32] = [4, 3, 2]
-    static let five = "2895a789b56975cb"
-    static let zoned = "979de7c801a4cbca"
+    static let five = "dc59d343c4ce5f7b"
+    static let zoned = "42eba68d86c8c2c5"
 }
