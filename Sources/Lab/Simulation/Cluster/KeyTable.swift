@@ -159,7 +159,8 @@ final class KeyTable: RandomAccessCollection {
     /// Whether only an operator can end the loss of a record. A loss may have come with a slot.
     func cannotComeBack(_ record: ObjectKey) -> Bool {
         guard let key = numbers[record] else {
-            return record.isReserved && world.members.count { $0.machine?.lostRecords.contains(record) == true } > 1
+            let losers = world.members.count { $0.machine?.lostRecords.contains(record) == true }
+            return record.isReserved && (losers > 1 || world.layouts.newest.group(of: record)?.n == 1)
         }
         let losers = losers(of: key)
         return losers.count(where: badDisks.contains) > 1 || losers.count > 1 && wasAtABadDisk(key)
