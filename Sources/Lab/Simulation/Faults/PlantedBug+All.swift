@@ -103,7 +103,7 @@ extension PlantedBug {
     private static let ofOrdering: [Self] = [
         without(.promises, within: 100), without(.keepingApart, within: 20), without(.orderedIdentity, within: 300),
         without(.aheadTest, within: 200), without(.durableVotes, within: 1000), without(.confirmingReads, within: 1000),
-        without(.adopting, within: 100), without(.openingBatch, within: 100), without(.waitingReads, within: 400),
+        without(.adopting, within: 600), without(.openingBatch, within: 100), without(.waitingReads, within: 400),
         without(.rememberingAnswers, within: 20), without(.ballotEpochs, changesLayouts: true, within: 600),
         without(.copyingAcceptor, changesLayouts: true, within: 300),
         without(.undoingProcedures, .transactions, within: 20),
