@@ -51,7 +51,7 @@ def from_the_last_release(old: Path, new: Path) -> None:
     with running(new, NODES):
         require(lambda: not_serving(new), "all nodes serve")
         compare(OPEN, basics.reads, "the data is whole")
-        hosts = [{"path": "/ping", "send": {"Host": host}, "status": s} for host, s in ((PROXY, 200), ("other", 403))]
+        hosts = [{"path": "/stats", "send": {"Host": host}, "status": s} for host, s in ((PROXY, 200), ("other", 403))]
         compare(OPEN, hosts, "a proxy's name needs http.allowedHosts", 0)
         node = f"--node {HOST}:{basics.BASE_PORT + 1}"
         require(lambda: failure(old, f"put clients old works {node}"), "the old client writes", 0)
@@ -77,11 +77,11 @@ def to_secured(new: Path) -> None:
         del os.environ[name]
 
 
-def going_back(old: Path) -> None:
+def going_back(old: Path, reads: list[Check]) -> None:
     print("Going back")
     with running(old, NODES):
         require(lambda: not_serving(old), "all nodes serve from the copies")
-        compare(OPEN, basics.reads, "the data is as before the upgrade")
+        compare(OPEN, reads, "the data is as before the upgrade")
 
 
 def main() -> None:
@@ -96,12 +96,14 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as scratch:
         cluster, copy = Path(scratch, "cluster"), Path(scratch, "copy")
         basics.fill(old, cluster)
+        # The sections add checks of what they write.
+        reads = list(basics.reads)
         shutil.copytree(cluster, copy)
         os.chdir(cluster)
         from_the_last_release(old, new)
         to_secured(new)
         os.chdir(copy)
-        going_back(old)
+        going_back(old, reads)
 
 
 if __name__ == "__main__":
