@@ -33,7 +33,11 @@ public enum ReplicatedRegister: ReplicatedType {
         return reader.rest()
     }
 
-    public static func isThere(_ object: CausalObject) -> Bool { !withoutRemoved(object).siblings.isEmpty }
+    public static func isThere(_ object: CausalObject) -> Bool {
+        // A map asks this of each field, and nearly all have one entry.
+        guard object.siblings.count == 1 else { return !withoutRemoved(object).siblings.isEmpty }
+        return object.siblings.anySatisfy { !$0.isRemovedRank }
+    }
 
     /// The assignment that is shown.
     package static func latest(in object: CausalObject) -> Sibling? { shownValue(of: object) }
