@@ -44,9 +44,8 @@ package struct RemovedRanks {
     /// Whether all is here that an owner minted before it had the dot, and that a fallback minted up to that round.
     private func hasAll(before dot: Dot, and round: UInt64, in group: Group) -> Bool {
         guard view.owns(group), view.layout.handover(in: group) == nil,
-            let adverts = clocks[group].caughtUpAdverts(of: view.otherOwners(of: group))
+            let adverts = clocks[group].caughtUpAdverts(of: view.otherOwners(of: group), in: view.rounds.current)
         else { return false }
-        let oldest = adverts.map(\.round).reduce(view.rounds.current, min)
-        return oldest >= round &+ Self.roundsOfHints && adverts.allSatisfy { $0.clock.contains(dot) }
+        return adverts.round >= round &+ Self.roundsOfHints && adverts.clocks.allSatisfy { $0.contains(dot) }
     }
 }

@@ -260,11 +260,10 @@ final class Folder: RepairPart {
     )? {
         let (group, known) = (kept.group, clocks[kept.group])
         let others = layout.holders(of: group).filter { $0 != me && !absent.contains($0) }
-        guard let adverts = known.caughtUpAdverts(of: others) else { return nil }
-        let advertised = [known.durable] + adverts.map(\.clock)
-        let advertisedIn = adverts.map(\.round).reduce(view.rounds.current, min)
+        guard let adverts = known.caughtUpAdverts(of: others, in: view.rounds.current) else { return nil }
+        let advertised = [known.durable] + adverts.clocks
         let open = replica.acceptors[group]?.unapplied?.base.first { $0.key == kept.key }?.context
-        return ({ dot in advertised.allSatisfy { $0.contains(dot) } && open?.covers(dot) != false }, advertisedIn)
+        return ({ dot in advertised.allSatisfy { $0.contains(dot) } && open?.covers(dot) != false }, adverts.round)
     }
 
     /// The dots of a batch are spent only when it is chosen.

@@ -108,12 +108,15 @@ package struct GroupClocks {
             && others.allSatisfy { hasTold($0, of: context) }
     }
 
-    /// The last adverts of these owners; nil unless each has sent one, and all that it names is here.
-    package func caughtUpAdverts(of owners: [MemberNumber]) -> [HeardClock]? {
+    /// What these owners have advertised last, and the oldest round of those adverts, at most `round`. Nil unless each has sent one,
+    /// and all that it names is here.
+    package func caughtUpAdverts(of owners: [MemberNumber], in round: UInt64) -> (
+        clocks: [PartitionClock], round: UInt64
+    )? {
         let adverts = owners.compactMap { heard[$0] }.filter {
             $0.clock.isSubset(of: clock) && $0.pending.isSubset(of: clock)
         }
-        return adverts.count == owners.count ? adverts : nil
+        return adverts.count == owners.count ? (adverts.map(\.clock), adverts.map(\.round).reduce(round, min)) : nil
     }
 
     /// Whether that owner has advertised the last event of each entry.
