@@ -75,7 +75,7 @@ package struct KeyTTL {
     }
 
     /// The live dots that have expired, with their marks and the values that had lost to them; ascending. O(siblings) if there are any.
-    package func expired(in object: CausalObject, _ ranked: (any Ranked.Type)? = nil, at now: WallTime) -> [Dot] {
+    package func expired(in object: CausalObject, _ ranked: (any Ranked.Type)?, at now: WallTime) -> [Dot] {
         let ended = generations.prefix { $0.until <= now }
         if ended.isEmpty { return [] }
         let covered = ended.reduce(VersionVector()) { $0.merged(with: $1.covered) }
@@ -85,8 +85,7 @@ package struct KeyTTL {
     }
 
     /// The object as clients and operations see it. **It must never be stored.**
-    package func unexpired(_ object: CausalObject, _ ranked: (any Ranked.Type)? = nil, at now: WallTime) -> CausalObject
-    {
+    package func unexpired(_ object: CausalObject, _ ranked: (any Ranked.Type)?, at now: WallTime) -> CausalObject {
         if isEmpty { return object }
         var rest = object
         rest.drop(expired(in: object, ranked, at: now))

@@ -60,7 +60,7 @@ struct KeyRestorer: Sendable {
             return true
         }
         let marks = KeyTTL(of: object)
-        object = marks.unexpired(object, kind == .register ? ReplicatedRegister.self : nil, at: .present)
+        object = marks.unexpired(object, try TypeRegistry.standard[kind.rawValue].ranked, at: .present)
         var steps = object.siblings.isEmpty ? [] : try Recreation.steps(for: object, kind)
         if isThere, kind == .bcounter {
             steps = try Recreation.steps(
