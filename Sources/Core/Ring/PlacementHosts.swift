@@ -57,7 +57,7 @@ extension Endpoint {
     static let loopbackHost = "localhost"
 
     /// The host in lower case and without a final dot.
-    var placementHost: String {
+    package var placementHost: String {
         let name = (host.hasSuffix(".") ? host.dropLast() : host[...]).lowercased()
         let labels = name.trimmingPrefix("::ffff:").split(separator: ".")
         let isLoopback =

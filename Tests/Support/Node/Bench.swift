@@ -69,12 +69,14 @@ extension [Effect] {
 extension Layout {
     /// The first layout of the members n1, n2 and so on.
     package init(
-        nodes: Int, replicas: Int = 3, zones: Int = 1, types: [BucketType]? = nil, placesRedisBySlot: Bool = false
+        nodes: Int, replicas: Int = 3, zones: Int = 1, hosts: Int = 1, types: [BucketType]? = nil,
+        placesRedisBySlot: Bool = false
     ) throws {
         let members = (1 ... nodes).map { i in
-            Member(
+            let host = hosts == 1 ? "127.0.0.1" : "10.0.0.\(1 + i % hosts)"
+            return Member(
                 number: MemberNumber(UInt32(i)), name: "n\(i)", zone: "z\(i % zones)",
-                peer: Endpoint(host: "127.0.0.1", port: 7100 + i), http: Endpoint(host: "127.0.0.1", port: 8100 + i))
+                peer: Endpoint(host: host, port: 7100 + i), http: Endpoint(host: host, port: 8100 + i))
         }
         var definition = ClusterDefinition(
             name: "test", partitions: 16, replicas: replicas, members: members, bucketTypes: types)

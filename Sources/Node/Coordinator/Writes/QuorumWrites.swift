@@ -22,6 +22,7 @@ final class QuorumWrites: NodePart {
     private let events: EventQueue<CoordinatorEvent>
     private let requests: RequestTable
     private let peers: Peers
+    private let hosts: HostSpread
     let hints: HintPacing
 
     init(
@@ -33,6 +34,7 @@ final class QuorumWrites: NodePart {
         self.events = events
         self.requests = requests
         self.peers = peers
+        hosts = HostSpread(view)
         hints = HintPacing(view, replica, peers)
     }
 
@@ -186,6 +188,13 @@ final class QuorumWrites: NodePart {
             hasWhole(machine, coordination, &effects),
             let member = machine.standIn(for: owner, where: { view.isWell($0) })
         else { return }
+        sendHint(to: member, for: owner, machine, coordination, now, &effects)
+    }
+
+    private func sendHint(
+        to member: MemberNumber, for owner: MemberNumber, _ machine: WriteMachine, _ coordination: Coordination,
+        _ now: Now, _ effects: inout Effects
+    ) {
         var hint = store(of: machine, coordination, machine.object.encoded())
         (hint.event, hint.hintFor) = (nil, owner)
         hints.send(hint, to: member, now, &effects)
@@ -199,6 +208,40 @@ final class QuorumWrites: NodePart {
         for owner in machine.uncovered where owner != me {
             askFallback(for: owner, machine, coordination, now, &effects)
         }
+        guard !machine.awaitedForHosts.isEmpty else { return }
+        for member in machine.awaitedForHosts { requests.noteOwedAnswer(of: member) }
+        machine.late += exchange(&machine.awaitedForHosts, with: [])
+        progress(coordination, machine, now, &effects)
+    }
+
+    /// Whether a write that has its quorum waits for further hosts. It leaves a quarter of its time for the answer's way.
+    private func awaitsHosts(
+        _ coordination: Coordination, _ machine: WriteMachine, _ now: Now, _ effects: inout Effects
+    )
+        -> Bool
+    {
+        guard let owner = machine.missedOwner else { return false }
+        let latest =
+            coordination.started
+            + TimeSpan(nanoseconds: (coordination.deadline - coordination.started).nanoseconds / 4 * 3)
+        guard now.monotonic < latest else { return false }
+        var need = hosts.need(of: machine, coordination.plan, now)
+        if !need.further.isEmpty, hasWhole(machine, coordination, &effects) {
+            for member in need.further {
+                machine.standIn(member, for: owner)
+                sendHint(to: member, for: owner, machine, coordination, now, &effects)
+            }
+        } else if !machine.awaitsWhole {
+            need.further = []
+        }
+        let awaited = need.awaited + need.further
+        if !awaited.allSatisfy(machine.awaitedForHosts.contains) {
+            let instant = min(latest, requests.coarse(now.monotonic + settings.hintAfter))
+            coordination.lookAt = instant
+            requests.wake(coordination, at: instant)
+        }
+        machine.awaitedForHosts = awaited
+        return !awaited.isEmpty
     }
 
     // MARK: Counting
@@ -268,6 +311,7 @@ final class QuorumWrites: NodePart {
             fail(
                 coordination, machine, .insufficientReplicas,
                 "the layout changed before the owners had confirmed what a fallback wrote", now, &effects)
+        case .enough where awaitsHosts(coordination, machine, now, &effects): break
         case .enough:
             if machine.countedOn != 0 { peers.notePace(of: machine, asked: coordination.asked ?? now.monotonic, now) }
             finish(coordination, machine, result(of: coordination, machine, now), now, &effects)

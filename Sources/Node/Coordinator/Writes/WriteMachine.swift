@@ -44,6 +44,9 @@ final class WriteMachine {
     private(set) var standIns: [StandIn] = []
     /// One bit for each owner whose hint is put off (`HintPacing`).
     private var putOff: UInt32 = 0
+    /// The members that the write waits for although it has its quorum, and those that it has given up on (`HostSpread`).
+    var awaitedForHosts: [MemberNumber] = []
+    var late: [MemberNumber] = []
 
     /// A fallback that is sent the write for an owner.
     struct StandIn: Equatable {
@@ -112,7 +115,7 @@ final class WriteMachine {
         while nextFallback < fallbacks.count {
             let member = fallbacks[nextFallback]
             nextFallback += 1
-            guard canBeAsked(member) else { continue }
+            guard canBeAsked(member), !isStandIn(member) else { continue }
             standIn(member, for: target)
             return member
         }
@@ -121,10 +124,17 @@ final class WriteMachine {
 
     /// Records that this member is the owner's fallback.
     func standIn(_ member: MemberNumber, for target: MemberNumber) {
-        precondition(!standIns.contains { $0.member == member }, "\(member) stands in for an owner already")
+        precondition(!isStandIn(member), "\(member) stands in for an owner already")
         standIns.append(StandIn(member: member, target: target))
         if let place = place(of: target) { putOff &= ~(1 << place) }
         quorum.expectFallback()
+    }
+
+    func isStandIn(_ member: MemberNumber) -> Bool { standIns.contains { $0.member == member } }
+
+    /// An owner that has a fallback, or whose hint is put off.
+    var missedOwner: MemberNumber? {
+        standIns.first?.target ?? (putOff == 0 ? nil : owners[putOff.trailingZeroBitCount])
     }
 
     /// Replaces the excerpt. False if the object has not seen the write, as after the loss of its record.

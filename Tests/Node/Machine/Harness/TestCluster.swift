@@ -87,14 +87,14 @@ final class TestCluster {
     var splitsBatches = false
 
     init(
-        nodes count: Int = 3, replicas: Int = 3, zones: Int = 1, seed: UInt64 = 1,
+        nodes count: Int = 3, replicas: Int = 3, zones: Int = 1, hosts: Int = 1, seed: UInt64 = 1,
         settings: ReplicationSettings = .init(),
         limits: Limits = .init(), types: [BucketType]? = nil, registry: TypeRegistry = .builtIn,
         patience: TimeSpan = .zero, onSend: ((Message, MemberNumber, MemberNumber) -> Bool)? = nil
     ) throws {
         self.onSend = onSend
         self.patience = patience
-        layout = try Layout(nodes: count, replicas: replicas, zones: zones, types: types)
+        layout = try Layout(nodes: count, replicas: replicas, zones: zones, hosts: hosts, types: types)
         firstLayout = layout
         self.settings = settings
         self.limits = limits
