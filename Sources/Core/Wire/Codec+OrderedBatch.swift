@@ -60,6 +60,8 @@ extension AcceptorRecord {
         case nil: break
         }
         out.writePresent(5, bool: isLost)
+        if isLossAccepted { out.writePresent(6, bool: true) }
+        if isSuspended { out.writePresent(7, bool: true) }
     }
 
     init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
@@ -71,6 +73,8 @@ extension AcceptorRecord {
             case 3: accepted = .unapplied(try reader.message(OrderedBatch.init(decoding:)))
             case 4: accepted = .applied(try reader.message(BatchOutline.init(decoding:)))
             case 5: isLost = try reader.bool()
+            case 6: isLossAccepted = try reader.bool()
+            case 7: isSuspended = try reader.bool()
             default: try reader.skip()
             }
         }
@@ -80,8 +84,8 @@ extension AcceptorRecord {
 
 extension OrderedBatch {
     static func encode(
-        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, predecessor: BatchOutline?,
-        base: [Base], writes: [Write]
+        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, isSuspended: Bool,
+        predecessor: BatchOutline?, base: [Base], writes: [Write]
     ) -> ByteBuffer {
         var out = ByteBuffer(capacity: writes.reduce(256) { $0 + 128 + $1.payloadBytes })
         out.writeOptional(1, id)
@@ -102,13 +106,14 @@ extension OrderedBatch {
         for write in writes {
             out.writeField(8, expecting: 64 + write.payloadBytes) { write.encode(into: &$0) }
         }
+        if isSuspended { out.writePresent(9, bool: true) }
         return out
     }
 
     convenience init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         let encoded = reader.unread
         var id: Stamp?
-        var (slot, round, position, isExempt) = (0, 0 as UInt64, 0 as UInt64, false)
+        var (slot, round, position, isExempt, isSuspended) = (0, 0 as UInt64, 0 as UInt64, false, false)
         var (predecessor, base, writes) = (nil as BatchOutline?, [Base](), [Write]())
         while try reader.next() {
             switch reader.field {
@@ -120,13 +125,14 @@ extension OrderedBatch {
             case 6: predecessor = try reader.message(BatchOutline.init(decoding:))
             case 7: base.append(try reader.message(Base.init(decoding:)))
             case 8: writes.append(try reader.message(Write.init(decoding:)))
+            case 9: isSuspended = try reader.bool()
             default: try reader.skip()
             }
         }
         guard let id else { throw .missingField(1) }
         self.init(
-            id: id, slot: slot, round: round, position: position, isExempt: isExempt, predecessor: predecessor,
-            base: base, writes: writes, encoded: encoded)
+            id: id, slot: slot, round: round, position: position, isExempt: isExempt, isSuspended: isSuspended,
+            predecessor: predecessor, base: base, writes: writes, encoded: encoded)
     }
 }
 

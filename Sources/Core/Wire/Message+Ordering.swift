@@ -76,6 +76,7 @@ extension OrderingStep: CustomStringConvertible {
                 + (record.isLost ? ", lost" : "")
         case .accept(let stamp, let batch, let isRecorded, let objects):
             "\(isRecorded ? "accept" : "confirm") \(stamp): \(batch.id) after \(batch.predecessor?.id.description ?? "none")"
+                + (batch.isSuspended ? ", suspended" : "")
                 + "\(batch.isExempt ? ", exempt" : ""), writes \(batch.writes.map { "\($0.key) \($0.lastDot)" }), "
                 + "\(objects.count) objects"
         case .accepted(let stamp): "accepted \(stamp)"

@@ -88,6 +88,8 @@ public final class OrderedBatch: Hashable, Sendable {
     public let position: UInt64
     /// The base is known to be fresh, so no owner tests whether it is ahead.
     public let isExempt: Bool
+    /// From this batch on the group refuses commands, until an operator accepts that most owners had lost their records.
+    public let isSuspended: Bool
     /// The batch that was chosen before; nil for a group's first.
     public let predecessor: BatchOutline?
     public let base: [Base]
@@ -98,32 +100,32 @@ public final class OrderedBatch: Hashable, Sendable {
     let encoded: ByteBuffer
 
     public convenience init(
-        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, predecessor: BatchOutline?,
-        base: [Base] = [], writes: [Write] = []
+        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, isSuspended: Bool = false,
+        predecessor: BatchOutline?, base: [Base] = [], writes: [Write] = []
     ) {
         let encoded = Self.encode(
-            id: id, slot: slot, round: round, position: position, isExempt: isExempt, predecessor: predecessor,
-            base: base, writes: writes)
+            id: id, slot: slot, round: round, position: position, isExempt: isExempt, isSuspended: isSuspended,
+            predecessor: predecessor, base: base, writes: writes)
         self.init(
-            id: id, slot: slot, round: round, position: position, isExempt: isExempt, predecessor: predecessor,
-            base: base, writes: writes, encoded: encoded)
+            id: id, slot: slot, round: round, position: position, isExempt: isExempt, isSuspended: isSuspended,
+            predecessor: predecessor, base: base, writes: writes, encoded: encoded)
     }
 
     init(
-        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, predecessor: BatchOutline?,
-        base: [Base], writes: [Write], encoded: ByteBuffer
+        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, isSuspended: Bool,
+        predecessor: BatchOutline?, base: [Base], writes: [Write], encoded: ByteBuffer
     ) {
         (self.id, self.slot, self.round, self.position) = (id, slot, round, position)
         (self.isExempt, self.predecessor, self.base, self.writes) = (isExempt, predecessor, base, writes)
         payloadBytes = writes.reduce(0) { $0 + $1.payloadBytes }
-        self.encoded = encoded
+        (self.isSuspended, self.encoded) = (isSuspended, encoded)
     }
 
     /// The same batch, which no owner is to test.
-    public var exempted: OrderedBatch {
+    public func exempted(isSuspended: Bool) -> OrderedBatch {
         OrderedBatch(
-            id: id, slot: slot, round: round, position: position, isExempt: true, predecessor: predecessor, base: base,
-            writes: writes)
+            id: id, slot: slot, round: round, position: position, isExempt: true, isSuspended: isSuspended,
+            predecessor: predecessor, base: base, writes: writes)
     }
 
     public var outline: BatchOutline {
@@ -137,7 +139,7 @@ public final class OrderedBatch: Hashable, Sendable {
 
     public static func == (a: OrderedBatch, b: OrderedBatch) -> Bool {
         (a.id, a.slot, a.round, a.position, a.isExempt) == (b.id, b.slot, b.round, b.position, b.isExempt)
-            && (a.predecessor, a.base, a.writes) == (b.predecessor, b.base, b.writes)
+            && (a.isSuspended, a.predecessor, a.base, a.writes) == (b.isSuspended, b.predecessor, b.base, b.writes)
     }
 
     public func hash(into hasher: inout Hasher) { hasher.combine(id) }
@@ -176,6 +178,10 @@ public struct AcceptorRecord: Hashable, Sendable {
     public var accepted: Accepted?
     /// The owner may have promised and accepted more than this record says.
     public var isLost = false
+    /// With `isLost`: the slot comes from a lost owner, and an operator has accepted the loss of most owners.
+    public var isLossAccepted = false
+    /// Of the proposal that has `stamp`.
+    public var isSuspended = false
 
     public init() {}
 

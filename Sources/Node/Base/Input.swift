@@ -39,6 +39,8 @@ public enum Input: Equatable, Sendable {
     case recover(ReplyToken, lost: [MemberNumber])
     /// An operator accepts that what only this node's lost record of the key had is gone for ever.
     indirect case writeOff(ReplyToken, ObjectKey)
+    /// An operator accepts that ordered commands may be lost in this node's suspended groups, which then take commands again.
+    case resumeOrdering(ReplyToken)
     /// An operator changes the staged changes of members.
     indirect case stage(ReplyToken, StagingChange)
     /// An operator changes how fast background work may go, until the node's next start. Both numbers must be 1 or more.

@@ -165,6 +165,8 @@ public enum OmittedRule: Hashable, Sendable, CaseIterable {
     case restoringAcceptors
     /// Rule 16: such an owner returns when a majority has answered.
     case restoringFromAll
+    /// Rule 16: a group takes commands again although most of its owners had lost their records, and no operator has accepted that.
+    case suspending
     /// Rule 17: an unapplied batch holds up no round.
     case holdingRounds
     /// Rule 18: expired keys are removed by plain writes.

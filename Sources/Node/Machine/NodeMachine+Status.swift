@@ -86,11 +86,14 @@ extension NodeMachine {
         repair.checkInvariants()
     }
 
-    /// Whether ordered commands wait, a batch is unapplied, or an acceptor is to be restored.
+    /// Whether ordered commands wait, a batch is unapplied, an acceptor is to be restored, or a group is suspended.
     public var hasOrderingWork: Bool { ordering.hasWork }
 
     /// Whether it has lost what it had accepted in some group, and takes no part in ordering that group yet.
     public var isRestoringAcceptors: Bool { replica.acceptors.isAnyLost }
+
+    /// How many of its groups refuse ordered commands until an operator accepts a loss. O(groups).
+    public var suspendedGroups: Int { replica.acceptors.suspended.count }
 
     // MARK: Control
 

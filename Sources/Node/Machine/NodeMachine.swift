@@ -85,6 +85,7 @@ public final class NodeMachine {
         case .inspectHints(let token, let key, let group):
             tell(replica: .inspectHints(token, key, group), now, &effects)
         case .writeOff(let token, let key): tell(repair: .writeOff(token, key), now, &effects)
+        case .resumeOrdering(let token): tell(ordering: .resume(token), now, &effects)
         case .setBackgroundRate(let rate): tell(repair: .setRate(rate), now, &effects)
         case .list(let token, let page): tell(repair: .list(token, page), now, &effects)
         case .memberConnected(let member, let nonce): connected(member, nonce: nonce, now, &effects)

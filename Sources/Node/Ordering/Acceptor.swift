@@ -174,6 +174,7 @@ final class Acceptor: NodePart {
             (record.promised, record.stamp, record.isLost) = (
                 max(record.promised ?? stamp.ballot, stamp.ballot), stamp, false
             )
+            (record.isLossAccepted, record.isSuspended) = (false, batch.isSuspended)
             if record.batchID != batch.id || record.unapplied != nil { record.accepted = .unapplied(batch) }
             guard write(record, for: stamp.ballot, sender) else { return }
             release = nil

@@ -4,6 +4,8 @@
 //   - **No command is answered before a majority of the slots has accepted its batch**, even if it writes nothing.
 //   - A new holder's first batch is recorded, and holds no new command. It buries whatever a minority still holds.
 //   - One batch is under way at a time. A batch that a majority cannot accept is replaced by a recorded one, for the same reason.
+//   - **A suspended group runs no command** (rule 16). Each proposal says whether the group is suspended, and a takeover goes by the
+//     highest one. So the suspension is chosen like a batch, and only a takeover that an operator has asked for ends it.
 //
 // States: idle → preparing → holding → idle. A higher ballot, a new epoch and a quarantine end a holding.
 
@@ -20,6 +22,7 @@ import DequeModule
 final class Holder: NodePart {
     private struct Holding {
         let ballot: OrderingBallot
+        let isSuspended: Bool
         var proposals: UInt64 = 0
         /// The last recorded batch that was chosen.
         var predecessor: BatchOutline?
@@ -46,8 +49,15 @@ final class Holder: NodePart {
     /// The owners that have refused the present step.
     private var refusals: [MemberNumber: ErrorCode] = [:]
     private var pacing: Pacing
+    /// Until when an operator waits for the end of the suspension. The acceptance must not cover a later loss.
+    private var resumingUntil: Instant?
 
     private static let mostCommands = 256
+
+    private static let suspension = Failure(
+        .insufficientReplicas,
+        "nothing was written: most of the key's owners had lost their state, so ordered commands may be lost and a lock "
+            + "could be won twice; to go on, run: coterie cluster write-off --accept-loss")
 
     init(_ context: GroupContext) {
         self.context = context
@@ -58,14 +68,15 @@ final class Holder: NodePart {
     private var ballot: OrderingBallot? { holding?.ballot ?? promises?.ballot }
     private var hasCommands: Bool { !waiting.isEmpty || abandoned != nil }
 
-    var isBusy: Bool { hasCommands || promises != nil || flight != nil }
+    var isBusy: Bool { hasCommands || promises != nil || flight != nil || isResuming }
+    var isResuming: Bool { resumingUntil != nil }
     var canRun: Bool { holding != nil && flight == nil && abandoned == nil && !waiting.isEmpty }
     var abandonedBatches: [Stamp] { abandoned?.batchIDs ?? [] }
 
     var nextDue: Instant? {
         guard isBusy else { return nil }
         let proposed = earlier(flight?.earliestDeadline, abandoned?.earliestDeadline)
-        return earlier(earlier(waiting.earliestDeadline, proposed), pacing.resendAt)
+        return earlier(earlier(waiting.earliestDeadline, proposed), earlier(pacing.resendAt, resumingUntil))
     }
 
     func add(_ command: OrderedCommand) {
@@ -73,14 +84,17 @@ final class Holder: NodePart {
         checkReach()
     }
 
+    /// An operator has accepted the loss for which the group is suspended.
+    func resume(until deadline: Instant) { resumingUntil = deadline }
+
     // MARK: Taking over
 
-    /// Begins a takeover if commands or the own acceptor need one. Returns when one can begin, if that is later.
+    /// Begins a takeover if commands, an operator or the own acceptor need one. Returns when one can begin, if that is later.
     /// - Parameter needed: from when on the acceptor needs one.
     func takeOver(from needed: Instant?, _ now: Now) -> Instant? {
-        guard promises == nil, flight == nil, let wanted = hasCommands && holding == nil ? now.monotonic : needed else {
-            return nil
-        }
+        guard promises == nil, flight == nil,
+            let wanted = hasCommands && holding == nil || isResuming ? now.monotonic : needed
+        else { return nil }
         let isRestoring = context.replica.acceptors.isLost(context.group)
         guard context.isOwner, context.replica.service == .serving,
             context.owners.count(where: context.isReachable) >= (isRestoring ? context.owners.count : context.majority)
@@ -123,19 +137,23 @@ final class Holder: NodePart {
             }
         }
         if case .drop = verdict { counters.droppedBatches += 1 } else if adopted != nil { counters.adoptedBatches += 1 }
-        open(Holding(ballot: ballot, predecessor: predecessor), adopting: adopted, now)
+        let isSuspended = !isResuming && promises.suspends(in: context)
+        open(Holding(ballot: ballot, isSuspended: isSuspended, predecessor: predecessor), adopting: adopted, now)
     }
 
     private func open(_ holding: Holding, adopting adopted: OrderedBatch?, _ now: Now) {
         var holding = holding
         promises = nil
-        if adopted == nil, abandoned == nil, omits(.openingBatch), !context.replica.acceptors.isLost(context.group) {
+        if adopted == nil, abandoned == nil, omits(.openingBatch), !isResuming,
+            !context.replica.acceptors.isLost(context.group)
+        {
             holding.isClean = true
             self.holding = holding
             return pacing.hasSucceeded()
         }
         let stamp = holding.nextStamp()
-        let batch = adopted?.exempted ?? batch(stamp, after: holding.predecessor, nil, isExempt: true)
+        let batch =
+            adopted?.exempted(isSuspended: holding.isSuspended) ?? batch(stamp, of: holding, nil, isExempt: true)
         (self.holding, flight) = (holding, Flight([], stamp, batch, isRecorded: true, outcomes: nil))
         send(isRepeat: false, now)
     }
@@ -146,6 +164,7 @@ final class Holder: NodePart {
     func run(_ now: Now, _ effects: inout Effects) throws(Stalled) {
         waiting.expire(at: now.monotonic, context)
         guard canRun, let holding else { return }
+        if holding.isSuspended { return refuseWaiting(now) }
         // Owners that lack the predecessor are supplied from here.
         if holding.predecessor?.writes.allSatisfy({ context.hasHandled($0.dot) }) == false {
             return giveUp(context.storageTrouble, now)
@@ -180,6 +199,17 @@ final class Holder: NodePart {
         guard !commands.isEmpty, let (batch, isRecorded) = seal(builder, isExempt: false) else { return }
         flight = Flight(commands, batch.id, batch, isRecorded: isRecorded, outcomes: outcomes)
         propose(now, &effects)
+    }
+
+    /// A majority confirms the refusal, because this owner may have missed the end of the suspension.
+    private func refuseWaiting(_ now: Now) {
+        guard let (batch, isRecorded) = seal(nil, isExempt: true) else { return }
+        let commands = Array(waiting.commands)
+        waiting.removeFirst(commands.count)
+        flight = Flight(
+            commands, batch.id, batch, isRecorded: isRecorded,
+            outcomes: commands.map { ($0.id, .failed(Self.suspension)) })
+        send(isRepeat: false, now)
     }
 
     /// A majority has answered, and its objects are merged. So the next attempt mostly needs no test, and plain writers cannot starve it.
@@ -219,20 +249,19 @@ final class Holder: NodePart {
     }
 
     private func seal(_ builder: BatchBuilder?, isExempt: Bool) -> (OrderedBatch, isRecorded: Bool)? {
-        guard let stamp = holding?.nextStamp() else { return nil }
-        let batch = batch(stamp, after: holding?.predecessor, builder, isExempt: isExempt)
-        let isRecorded = !batch.writes.isEmpty || holding?.isClean == false && !omits(.buryingWithdrawn)
-        if isRecorded { holding?.isClean = false }
+        guard let stamp = holding?.nextStamp(), let holding else { return nil }
+        let batch = batch(stamp, of: holding, builder, isExempt: isExempt)
+        let isRecorded = !batch.writes.isEmpty || !holding.isClean && !omits(.buryingWithdrawn)
+        if isRecorded { self.holding?.isClean = false }
         return (batch, isRecorded)
     }
 
-    private func batch(_ id: Stamp, after predecessor: BatchOutline?, _ builder: BatchBuilder?, isExempt: Bool)
-        -> OrderedBatch
-    {
+    private func batch(_ id: Stamp, of holding: Holding, _ builder: BatchBuilder?, isExempt: Bool) -> OrderedBatch {
         OrderedBatch(
             id: id, slot: context.slots.firstIndex(of: me) ?? 0, round: view.rounds.current,
-            position: builder?.position ?? predecessor?.position ?? 0, isExempt: isExempt, predecessor: predecessor,
-            base: builder?.copies.base ?? [], writes: builder?.copies.writes ?? [])
+            position: builder?.position ?? holding.predecessor?.position ?? 0, isExempt: isExempt,
+            isSuspended: holding.isSuspended, predecessor: holding.predecessor, base: builder?.copies.base ?? [],
+            writes: builder?.copies.writes ?? [])
     }
 
     private func propose(_ now: Now, _ effects: inout Effects) {
@@ -283,6 +312,7 @@ final class Holder: NodePart {
         counters.orderedCommands += flight.commands.count
         flight.answer(ifChosen: batch.id, by: flight.accepted, context)
         guard flight.isRecorded else { return }
+        if !batch.isSuspended { resumingUntil = nil }
         // The dots of a withdrawn attempt are used again, so that the clocks get no gaps.
         if !flight.isOpening, let dot = batch.writes.lazy.map({ $0.lastDot }).max() {
             context.replica.writer.spend(upTo: dot, in: context.group)
@@ -419,6 +449,7 @@ final class Holder: NodePart {
     }
 
     func checkTime(_ now: Now) {
+        if let until = resumingUntil, until <= now.monotonic { resumingUntil = nil }
         waiting.expire(at: now.monotonic, context)
         let failure = Failure(.timeout, "request timed out: no majority of the owners has confirmed it")
         flight?.fail(failure, context) { $0.deadline <= now.monotonic }

@@ -9,6 +9,8 @@ import CoterieWire
 package enum OrderingInput {
     case command(OrderedCommand)
     case message(Ordering, from: MemberNumber)
+    /// An operator accepts the loss for which this node's groups are suspended.
+    case resume(ReplyToken)
     /// What was sent to the member may have been lost.
     case connected(MemberNumber)
     /// Some peer is seen otherwise, or the periodic tick has come.

@@ -4,7 +4,7 @@
 // What must hold: **nothing of a batch enters an object until a majority of the group's slots has accepted it.** So merging, hints,
 // anti-entropy and the scrub know nothing of ordering.
 //
-// This file gives each input to its group, and keeps the one timer.
+// This file gives each input to its group, keeps the one timer, and answers the operator who resumes suspended groups.
 
 import CoterieControl
 import CoterieNodeBase
@@ -27,6 +27,8 @@ package final class OrderingMachine: NodePart {
     private var runnable: [OrderedGroup] = []
     /// For when the timer `ordering` is set.
     private var timer: Instant?
+    /// An operator's request, with the groups that it still waits for.
+    private var resumption: (token: ReplyToken, groups: Set<Group>, deadline: Instant)?
 
     package init(_ view: ClusterView, _ replica: Replica, positions: PositionRule) {
         self.view = view
@@ -37,11 +39,16 @@ package final class OrderingMachine: NodePart {
     /// Whether `OrderingInput.tickEnding` has anything to do.
     package var hasTickWork: Bool { !runnable.isEmpty || !outbox.isEmpty }
 
-    /// Whether commands wait, a batch is unapplied, or an acceptor is to be restored.
-    package var hasWork: Bool { !busy.isEmpty || !replica.acceptors.unsettled.isEmpty }
+    /// Whether commands wait, a batch is unapplied, an acceptor is to be restored, or a group is suspended.
+    package var hasWork: Bool {
+        !busy.isEmpty || !replica.acceptors.unsettled.isEmpty || !replica.acceptors.suspended.isEmpty
+    }
 
     package func handle(_ input: OrderingInput, _ now: Now, _ effects: inout Effects) {
         guard !view.hasStopped else {
+            if case .resume(let token) = input {
+                refuse(token, Failure(.shuttingDown, "this node has stopped"), &effects)
+            }
             runnable = []
             return outbox.removeAll()
         }
@@ -58,6 +65,7 @@ package final class OrderingMachine: NodePart {
                 group.context.receive(item.step, from: member)
                 work(in: group, now, &effects)
             }
+        case .resume(let token): resume(for: token, now, &effects)
         case .connected(let member):
             outbox.repeats.forget(sentTo: member)
             forEachBusyGroup(now, &effects) { $0.holder.resend(to: member) }
@@ -98,6 +106,28 @@ package final class OrderingMachine: NodePart {
         return groups.values[place]
     }
 
+    /// Takes each suspended group over. The answer comes when a majority has recorded the end of each suspension.
+    private func resume(for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
+        guard resumption == nil else {
+            return refuse(token, Failure(.notInSync, "this node is resuming its groups already"), &effects)
+        }
+        let (suspended, deadline) = (replica.acceptors.suspended, now.monotonic + settings.proposalTimeout)
+        guard !suspended.isEmpty else { return confirmChange(to: token, unless: nil, &effects) }
+        resumption = (token, Set(suspended), deadline)
+        for group in suspended.map({ self[$0] }) {
+            group.holder.resume(until: deadline)
+            work(in: group, now, &effects)
+        }
+    }
+
+    private func resumingEnded(in group: Group, _ now: Now, _ effects: inout Effects) {
+        resumption?.groups.remove(group)
+        guard resumption?.groups.isEmpty == true, let (token, _, deadline) = resumption.take() else { return }
+        guard now.monotonic >= deadline else { return confirmChange(to: token, unless: nil, &effects) }
+        let text = "a majority of each suspended group's owners must answer, and some group has had none"
+        refuse(token, Failure(.insufficientReplicas, text, outcome: .unknown), &effects)
+    }
+
     private func noteBusy(_ group: OrderedGroup, _ isBusy: Bool) {
         guard exchange(&group.isNotedAsBusy, with: isBusy) != isBusy else { return }
         if isBusy { busy.insert(group.context.group) } else { busy.remove(group.context.group) }
@@ -117,6 +147,7 @@ package final class OrderingMachine: NodePart {
     private func work(in group: OrderedGroup, _ now: Now, _ effects: inout Effects) {
         let due = group.work(now, &effects)
         noteBusy(group, group.isBusy)
+        if resumption != nil, !group.holder.isResuming { resumingEnded(in: group.context.group, now, &effects) }
         if group.holder.canRun, group.context.inbox.isEmpty, !exchange(&group.isRunnable, with: true) {
             runnable.append(group)
         }
@@ -125,7 +156,7 @@ package final class OrderingMachine: NodePart {
         effects.append(.setTimer(.ordering, at: due))
     }
 
-    /// For the status: the groups in which a majority read may have to wait.
+    /// For the status: the groups in which commands are refused, or a majority read may have to wait.
     package func waiting(at now: Instant) -> [Waiting] {
         let lost = replica.acceptors.unsettled.count { replica.acceptors.isLost($0) && view.owns($0) }
         let overdue = busy.compactMap { groups[$0]?.acceptor.unappliedSince }.filter { now - $0 > settings.hintAfter }
@@ -133,6 +164,13 @@ package final class OrderingMachine: NodePart {
         if lost > 0 {
             let why = "what this node had accepted is lost, and all their other owners must answer"
             all.append(Waiting("ordered commands in \(lost) groups", why: why, since: replica.state.since, at: now))
+        }
+        let suspended = replica.acceptors.suspended.count
+        if suspended > 0 {
+            let why =
+                "most of their owners had lost their state, so a lock could be won twice; to go on, run: "
+                + "coterie cluster write-off --accept-loss"
+            all.append(Waiting("ordering in \(suspended) suspended groups", why: why, since: nil, at: now))
         }
         if let since = overdue.min() {
             let why = "no majority of their owners has decided them, or this node cannot apply them"

@@ -62,13 +62,27 @@ struct Promises {
         answers = []
     }
 
+    /// The record with the highest stamp; nil if no owner that has answered knows of any batch.
+    private var top: AcceptorRecord? {
+        answers.compactMap { answer in answer.record.stamp.map { (stamp: $0, record: answer.record) } }
+            .max { $0.stamp < $1.stamp }?.record
+    }
+
+    /// Whether the group was suspended, or a batch may have been chosen by owners that have all forgotten it (rule 16).
+    func suspends(in context: GroupContext) -> Bool {
+        guard let top, !context.omits(.suspending) else { return false }
+        let forgetful = answers.count { $0.record.isLost && !$0.record.isLossAccepted }
+        // Owners that are declared lost count too. If they alone are a majority, the operator has accepted that.
+        let gone = min(context.slots.count - context.owners.count, context.majority - 1)
+        return top.isSuspended || forgetful + gone >= context.majority
+    }
+
     func verdict(in context: GroupContext) -> Verdict {
         let hasMajority = answers.count { !$0.record.isLost } >= context.majority
         guard isRestoring && !context.omits(.restoringFromAll) ? context.owners.allSatisfy(has) : hasMajority else {
             return .waiting
         }
-        let stamped = answers.compactMap { answer in answer.record.stamp.map { (stamp: $0, record: answer.record) } }
-        guard let top = stamped.max(by: { $0.stamp < $1.stamp })?.record else { return .follows(nil) }
+        guard let top else { return .follows(nil) }
         let holders = answers.filter { $0.record.batchID == top.batchID }
         for case .applied(let outline)? in holders.map(\.record.accepted) {
             let missed = outline.writes.filter { !context.hasHandled($0.dot) }.map(\.key)

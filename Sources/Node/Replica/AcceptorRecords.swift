@@ -87,6 +87,11 @@ package final class AcceptorRecords: NodePart {
 
     package var isAnyLost: Bool { !lost.isEmpty }
 
+    /// The own groups that refuse commands until an operator accepts a loss, ascending. O(groups).
+    package var suspended: [Group] {
+        entries.groups.filter { self[$0]?.isSuspended == true && view.owns($0) }.sorted()
+    }
+
     /// The groups that need a takeover or the word of a holder, ascending.
     package var unsettled: [Group] { unapplied.isEmpty && lost.isEmpty ? [] : unapplied.union(lost).sorted() }
 
@@ -117,11 +122,14 @@ package final class AcceptorRecords: NodePart {
     }
 
     /// A rebuild, or the takeover of a lost owner's slot, has begun to scan a source. An owner records its own promise before it
-    /// asks for others. So if nobody has a record, this replica has forgotten none.
+    /// asks for others. So if nobody has a record, nothing tells that a command was ever ordered.
     package func markLost(_ group: Group, sourceHas theirs: AcceptorRecord?) throws(StorageFailure) {
         guard theirs != nil || self[group] != nil, !isLost(group), !omits(.restoringAcceptors) else { return }
         var record = self[group] ?? AcceptorRecord()
         record.isLost = true
+        // No plan moves the slots of a lost majority without an operator's acceptance.
+        record.isLossAccepted =
+            !view.owns(group) && view.owners(of: group).count(where: layout.isLost) * 2 > Int(group.n)
         try write(record, of: group)
     }
 

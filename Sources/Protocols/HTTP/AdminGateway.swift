@@ -33,6 +33,12 @@ public protocol AdminGateway: NodeGateway {
     /// Fails unless every other owner answers; does nothing where the record is not lost.
     func writeOff(_ key: ObjectKey) async -> Failure?
 
+    /// How many of this node's groups refuse ordered commands, because most of their owners had lost their state.
+    func suspendedGroups() async -> Int
+
+    /// Accepts that loss, so that those groups take commands again. Fails unless a majority of each group's owners answers.
+    func resumeOrdering() async -> Failure?
+
     /// Changes what is named of how fast background work may go, until the next start; returns all that holds now.
     func setBackgroundRate(_ change: BackgroundRateDescription) async -> BackgroundRateDescription
 

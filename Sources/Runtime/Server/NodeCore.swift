@@ -190,6 +190,13 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         network.touch()
     }
 
+    var suspendedGroups: Int { machine.suspendedGroups }
+
+    func resumeOrdering(_ done: @escaping @Sendable (ClientReply) -> Void) {
+        feed(.resumeOrdering(token(done)))
+        network.touch()
+    }
+
     func stage(_ change: StagingChange, _ done: @escaping @Sendable (ClientReply) -> Void) {
         feed(.stage(token(done), change))
         network.touch()

@@ -55,7 +55,7 @@ import Testing
         "/admin/faults": "ma", "/admin/users": "a",
         "/admin/users/U": "aa", "/admin/users/U/password": "aa", "/admin/users/U/token": "aa",
         "/admin/users/U/grants": "aa", "/ui": "-", "/live": "-", "/ready": "-", "/metrics": "m", "/admin/requests": "a",
-        "/admin/records": "a", "/admin/catalog": "aa",
+        "/admin/records": "a", "/admin/catalog": "aa", "/admin/lost/ordering": "aa",
     ]
 
     @Test func theTableHasEveryPath() {

@@ -78,6 +78,14 @@ import Testing
         #expect(try await node.answer(.delete, "/admin/lost").status == .badRequest)
     }
 
+    @Test func suspendedGroupsAreCountedAndResumed() async throws {
+        node.state.withLock { $0.suspendedGroups = 7 }
+        for (method, count) in [(HTTPRequest.Method.get, 7), (.delete, 7), (.get, 0)] {
+            let answer = try await node.answer(method, LostOrdering.path)
+            #expect(try decode(answer, as: LostOrdering.self).suspendedGroups == count)
+        }
+    }
+
     @Test func oneTransitionGoesOnAtATimeAndCanBeGivenUp() async throws {
         #expect(try await node.answer(.post, "/admin/abort").status == .conflict, "there is none")
         for number in [6, 7] {

@@ -37,6 +37,7 @@ package final class FakeNode: AdminGateway {
         package var staged: [String: StagedChange] = [:]
         package var lost: [MemberNumber] = []
         package var lostRecords: [ObjectKey] = []
+        package var suspendedGroups = 0
         package var background = BackgroundRateDescription(operationsPerSecond: 50_000, bytesPerSecond: 64 << 20)
         /// Requests wait until this is called.
         package var gate: Gate?
@@ -259,6 +260,13 @@ package final class FakeNode: AdminGateway {
 
     package func writeOff(_ key: ObjectKey) async -> Failure? {
         state.withLock { $0.lostRecords.removeAll { $0 == key } }
+        return nil
+    }
+
+    package func suspendedGroups() async -> Int { state.withLock { $0.suspendedGroups } }
+
+    package func resumeOrdering() async -> Failure? {
+        state.withLock { $0.suspendedGroups = 0 }
         return nil
     }
 

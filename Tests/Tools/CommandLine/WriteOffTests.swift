@@ -1,4 +1,4 @@
-// The only copy of a key rots in a real node's log, and an operator writes it off.
+// Real nodes lose the only copy of a key, or most of their disks, and an operator writes that off.
 
 import Foundation
 import Testing
@@ -24,6 +24,35 @@ import Testing
             #expect(try await run("get b rotten").status == 3)
             #expect(try await run("get b sound").output.contains("theValueThatStays"))
             #expect(try await run("cluster write-off").output.contains("no record is known to be lost"))
+        }
+    }
+
+    @Test func orderedCommandsAreRefusedUntilTheLossOfTwoDisksIsAccepted() async throws {
+        try await Scratch.withCluster(nodes: 3) { scratch in
+            func run(_ command: String) async throws -> (status: Int32, output: String) {
+                let ran = try await Binary.run(command.split(separator: " ").map(String.init), in: scratch)
+                return (ran.status, ran.output + ran.errors)
+            }
+            let locks = ["a", "b", "c"]
+            for lock in locks { try #require(try await run("put locks \(lock) first --if-absent").status == 0) }
+            try #require(await becomes(0) { try await run("get locks c --r 3").status })
+            for command in ["local kill n1 n2", "local start n1 n2 --wipe"] {
+                try #require(try await run(command).status == 0, "\(command)")
+            }
+            let advice = "coterie cluster write-off --accept-loss"
+            for lock in locks {
+                #expect(
+                    await becomes(true) { try await run("put locks \(lock) x --if-absent").output.contains(advice) })
+            }
+            #expect(try await run("cluster status").output.contains("suspended groups"))
+            #expect(try await run("cluster write-off").output.contains("are suspended"))
+
+            let accepted = try await run("cluster write-off --accept-loss")
+            #expect(accepted.status == 0 && accepted.output.contains("are resumed"), "\(accepted.output)")
+            for lock in locks {
+                #expect(try await run("delete locks \(lock)").status == 0)
+                #expect(try await run("put locks \(lock) second --if-absent").status == 0)
+            }
         }
     }
 

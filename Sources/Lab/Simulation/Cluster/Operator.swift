@@ -1,6 +1,6 @@
 // Operators who change the layout while a run goes on: slots move, members join, leave and are lost, and now and then a change is given up.
 // They propose at any node, also two at once on both sides of a split; the layout chain decides. After the faults they write off the records
-// that cannot come back.
+// that cannot come back. They resume suspended groups at any time.
 
 import CoterieHistory
 import CoterieNodeMachine
@@ -17,8 +17,13 @@ final class Operator {
     /// What was proposed: one of those beyond the newest version may be decided already.
     private var proposals: [Layout] = []
     private var lastWriteOff: Int64 = 0
+    /// The nodes that have been told to resume their groups, and have not answered.
+    private var resuming: Set<Int> = []
+    private var lastResumption: Int64 = 0
 
     private static let writeOffInterval = TimeSpan.seconds(10)
+    /// Long enough for commands to meet a suspension.
+    private static let resumptionInterval = TimeSpan.milliseconds(500)
 
     init(in world: World) {
         (self.world, plan, layouts, draws) = (world, world.plan.transitions, world.layouts, world.draws.layout)
@@ -258,6 +263,23 @@ final class Operator {
                 world.note("writeOff", at: node.index, "\(lost)")
                 tell(node, "writeOff") { .writeOff($0, lost) }
             }
+        }
+    }
+
+    /// An operator accepts the loss for which groups are suspended, at one more node each time.
+    func resumeOrdering() {
+        guard world.now > lastResumption + Self.resumptionInterval.nanoseconds else { return }
+        lastResumption = world.now
+        guard
+            let node = members.first(where: {
+                $0.state == .up && !resuming.contains($0.index) && $0.machine?.suspendedGroups ?? 0 > 0
+            })
+        else { return }
+        world.probes.reach(.orderingResumed)
+        resuming.insert(node.index)
+        node.call(Input.resumeOrdering) { [self] answer in
+            resuming.remove(node.index)
+            world.note("resumed", at: node.index, answer.line)
         }
     }
 

@@ -37,7 +37,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Ordered commands.
     case orderedCommand, commandRetried, commandRepeated, ambush, orderUndecided
     case groupTakenOver, batchAdopted, batchDropped, batchWithdrawn
-    case rottenTailCut, majorityForgot, adoptedBlindly
+    case rottenTailCut, majorityForgot, adoptedBlindly, orderingResumed
     // Transactions and pages.
     case batchRetested, procedureStalled, pagesCollected, deepTree, transactionUndone, watchHeld, watchBroken
     // Handovers.

@@ -145,6 +145,7 @@ final class World {
     // MARK: Stages
 
     private func lookAtStage() {
+        if stage != .over { admin.resumeOrdering() }
         switch stage {
         case .bootstrap:
             let isUp = members.allSatisfy(\.hasServed) && allMembersAreConnected

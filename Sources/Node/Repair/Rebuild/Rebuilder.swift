@@ -90,10 +90,15 @@ final class Rebuilder: RepairPart {
         // If no other owner of a group is left, what is here counts.
         let alone = layout.groups.filter {
             view.owns($0) && layout.sources(of: $0, besides: me).isEmpty && !adopted.contains($0)
-                && store.count(in: $0) > 0
         }
-        sweeps += alone.count
-        for group in alone { sweep(group, after: [], now, &effects) }
+        for group in alone {
+            attempt(in: group, &effects) { () throws(StorageFailure) in
+                try replica.acceptors.markLost(group, sourceHas: nil)
+            }
+        }
+        let filled = alone.filter { store.count(in: $0) > 0 }
+        sweeps += filled.count
+        for group in filled { sweep(group, after: [], now, &effects) }
         askForMore(now, &effects)
     }
 

@@ -82,7 +82,7 @@ extension Resource {
             return reads ? .browse(Scope(type: type, bucket: nil)) : .configure(Scope(type: type, bucket: nil))
         case .stats, .metrics, .adminStatus, .adminStaged, .adminPlan, .adminBackground, .adminFaults:
             return reads ? .monitor : .administer
-        case .adminCommit, .adminAbort, .adminTypes, .adminRecover, .adminUsers: return .administer
+        case .adminCommit, .adminAbort, .adminTypes, .adminRecover, .adminLostOrdering, .adminUsers: return .administer
         // These name keys and buckets.
         case .adminLost, .adminRequests, .adminRecords, .adminCatalog: return .administer
         case .adminUser(let name, let part): return part == .password ? .changePassword(of: name) : .administer

@@ -196,6 +196,13 @@ extension Routes {
         return Answer(.ok, json: LostRecord(key))
     }
 
+    /// This node's suspended groups, which are resumed where the method asks for that.
+    func lostOrdering(_ call: Call) async throws -> Answer {
+        let found = LostOrdering(suspendedGroups: await gateway.suspendedGroups())
+        if call.method == .delete { try check(await gateway.resumeOrdering()) }
+        return Answer(.ok, json: found)
+    }
+
     /// This node's own; the others are asked one by one.
     func backgroundRate(_ call: Call) async throws -> Answer {
         var change = BackgroundRateDescription()

@@ -31,7 +31,8 @@ extension Resource {
         case .adminTypes: ["type"]
         case .adminRecords: ["partition", "n", "of", "from"]
         case .root, .stats, .preferenceList, .bucketProperties, .typeProperties, .adminStatus, .adminAbort,
-            .adminRecover, .adminBackground, .adminFaults, .adminRequests, .adminCatalog, .adminUsers, .adminUser:
+            .adminRecover, .adminLostOrdering, .adminBackground, .adminFaults, .adminRequests, .adminCatalog,
+            .adminUsers, .adminUser:
             []
         }
     }

@@ -65,6 +65,8 @@ enum Resource: Hashable, Sendable {
     case adminStaged, adminPlan, adminCommit, adminAbort, adminTypes, adminRecover
     /// Records that this node has lost.
     case adminLost
+    /// This node's groups that refuse ordered commands after a loss.
+    case adminLostOrdering
     /// How fast this node's background work may go.
     case adminBackground
     /// Only where faults are allowed.
@@ -137,6 +139,7 @@ enum Resource: Hashable, Sendable {
         case "admin" where words == ["admin", "types"]: self = .adminTypes
         case "admin" where words == ["admin", "recover"]: self = .adminRecover
         case "admin" where words == ["admin", "lost"]: self = .adminLost
+        case "admin" where words == ["admin", "lost", "ordering"]: self = .adminLostOrdering
         case "admin" where words == ["admin", "background"]: self = .adminBackground
         case "admin" where words == ["admin", "faults"]: self = .adminFaults
         case "admin" where words == ["admin", "requests"]: self = .adminRequests
@@ -195,7 +198,7 @@ enum Resource: Hashable, Sendable {
         case .adminStaged: [.get, .head, .post, .delete]
         case .adminCommit, .adminAbort, .adminRecover: [.post]
         case .adminTypes: [.post, .delete]
-        case .adminLost: [.get, .head, .delete]
+        case .adminLost, .adminLostOrdering: [.get, .head, .delete]
         case .adminBackground, .adminCatalog: [.get, .head, .put]
         case .adminFaults: [.get, .head, .put, .delete]
         case .adminUser(_, let part): part.methods

@@ -196,6 +196,7 @@ final class Routes: @unchecked Sendable {
         case .adminTypes: return task { try await call.method == .delete ? $0.dropType(query) : $0.createType(call) }
         case .adminRecover: return task { try await $0.recover(call) }
         case .adminLost: return task { try await $0.lost(call, query) }
+        case .adminLostOrdering: return task { try await $0.lostOrdering(call) }
         case .adminBackground: return task { try await $0.backgroundRate(call) }
         case .adminRequests: return task { Answer(.ok, json: await $0.gateway.requestReport()) }
         case .adminRecords: return task { try await $0.records(query) }

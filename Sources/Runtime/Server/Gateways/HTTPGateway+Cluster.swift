@@ -32,6 +32,14 @@ extension HTTPGateway {
 
     func writeOff(_ key: ObjectKey) async -> Failure? { await failure { [core] in core.writeOff(key, $0) } }
 
+    func suspendedGroups() async -> Int {
+        await withCheckedContinuation { done in
+            core.eventLoop.execute { [core] in done.resume(returning: core.suspendedGroups) }
+        }
+    }
+
+    func resumeOrdering() async -> Failure? { await failure { [core] in core.resumeOrdering($0) } }
+
     func setBackgroundRate(_ change: BackgroundRateDescription) async -> BackgroundRateDescription {
         await withCheckedContinuation { done in
             core.eventLoop.execute { [core] in

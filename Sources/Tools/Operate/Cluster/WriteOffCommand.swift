@@ -1,4 +1,4 @@
-// `coterie cluster write-off`: records that are lost, and that no other owner can bring back.
+// `coterie cluster write-off`: records and ordered commands that are lost, and that no other owner can bring back.
 
 import ArgumentParser
 import CoterieAPI
@@ -17,6 +17,10 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
             deletes that only the lost records had are then gone for ever, ordered commands too, so a condition on \
             such a key may be won twice. A node lists what it has found since its start, by reads and by its scrub.
 
+            A group of keys is suspended when most of its owners have lost their state, as with wiped disks. It refuses \
+            ordered commands, because a lock could be won twice. --accept-loss resumes all such groups; stop the holders \
+            of locks first.
+
             Examples:
               coterie cluster write-off                  what is lost, and where
               coterie cluster write-off --accept-loss
@@ -29,7 +33,9 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
 
     private struct Row: Encodable {
         let node: String
-        let record: LostRecord
+        /// A row has either a record or the node's suspended groups.
+        var record: LostRecord?
+        var suspendedGroups: Int?
         var isWrittenOff = false
         /// Why it is not.
         var refusal: String?
@@ -41,14 +47,17 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
         var silent: [String] = []
         for (name, node) in try await known.chosenOrAll() {
             let lost = try await AdminClient(cluster: node).unlessSilent {
-                try await $0.get("/admin/lost", as: [LostRecord].self).answer
+                (
+                    try await $0.get("/admin/lost", as: [LostRecord].self).answer,
+                    try await $0.get(LostOrdering.path, as: LostOrdering.self).answer.suspendedGroups
+                )
             }
-            guard let lost else {
+            guard let (records, suspended) = lost else {
                 silent.append(name)
                 continue
             }
-            for record in lost {
-                var row = Row(node: name, record: record)
+            let groups = suspended > 0 ? [Row(node: name, suspendedGroups: suspended)] : []
+            for var row in records.map({ Row(node: name, record: $0) }) + groups {
                 if acceptLoss { try await writeOff(&row, at: node) }
                 rows.append(row)
             }
@@ -64,7 +73,7 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
         do {
             // Longer than the node waits for the other owners.
             let client = AdminClient(cluster: node, timeout: .seconds(30))
-            _ = try await client.send(.DELETE, row.record.path, as: LostRecord.self)
+            _ = try await client.send(.DELETE, row.record?.path ?? LostOrdering.path, nil)
             row.isWrittenOff = true
         } catch let refused as RefusedChange {
             row.refusal = refused.failure.message
@@ -78,10 +87,21 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
         }
         var columns = Columns([("NODE", .left), ("TYPE", .left), ("BUCKET", .left), ("KEY", .left), ("STATE", .left)])
         for row in rows {
+            guard let record = row.record else { continue }
             let state = row.isWrittenOff ? "written off" : row.refusal.map { "stays lost: \($0)" } ?? "lost"
-            columns.add([row.node, row.record.type, row.record.bucket, row.record.key, state])
+            columns.add([row.node, record.type, record.bucket, record.key, state])
         }
-        for line in columns.lines(on: .standard) { Output.standard.line(line) }
-        if !acceptLoss { Output.standard.line("\nto give up what only these records had, for ever, add --accept-loss") }
+        if rows.contains(where: { $0.record != nil }) {
+            for line in columns.lines(on: .standard) { Output.standard.line(line) }
+        }
+        for row in rows {
+            guard let groups = row.suspendedGroups else { continue }
+            let state =
+                row.isWrittenOff
+                ? "resumed"
+                : row.refusal.map { "still suspended: \($0)" } ?? "suspended, because most owners had lost their state"
+            Output.standard.line("\(row.node): ordered commands in \(counted(groups, "group")) are \(state)")
+        }
+        if !acceptLoss { Output.standard.line("\nto give up what is lost, for ever, add --accept-loss") }
     }
 }
