@@ -40,7 +40,7 @@ import Testing
             cluster.decide(try Plan(of: cluster.layout, members: members, acceptingLoss: true).next, at: owners[2])
             cluster.pass(.seconds(10))
             while !cluster.layout.moves.isEmpty {
-                try #require(cluster.status(owners[2]).mayBeFinalised)
+                try #require(cluster.status(owners[2]).transition.mayBeFinalised)
                 cluster.decide(cluster.layout.finalising(), at: owners[2])
                 cluster.pass(.seconds(10))
             }
