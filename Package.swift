@@ -300,7 +300,7 @@ let package = Package(
         // The command line, by audience.
         module(
             "CommandSupport", at: "Tools/Support",
-            uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "API", "Config"],
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "FileDisk", "Transport", "API", "Config"],
             [nioCore, nioPosix, http1, argumentParser, .product(name: "NIOTLS", package: "swift-nio")]),
         module(
             "DataCommands", at: "Tools/Data",
@@ -495,7 +495,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "History", "HTTP", "RESP", "Server", "Client",
                 "Latency", "Lab", "Simulation", "CommandSupport", "OperatingCommands", "ExperimentCommands",
-                "CommandLine", "RedisTypes", "RedisTransfer", "Load", "TestSupport",
+                "CommandLine", "RedisTypes", "RedisTransfer", "Load", "Transport", "Credentials", "TestSupport",
             ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing, .product(name: "NIOHTTP1", package: "swift-nio"),

@@ -1,7 +1,7 @@
-// Replaces a whole key: in one atomic step while it is small, and else part by part.
+// Replaces a whole key in one atomic step. A collection that is too large for one request is first built as a draft, which no reader finds.
 //
-// What must hold: **a write that is begun again leaves each element once.** It begins by replacing the key. A request of the earlier try
-// may still be on its way, so each step that would do harm then is tied to the version that the key had just before it.
+// What must hold: **the key has its former value or the whole new one.** A write that is begun again makes another draft. A request of the
+// earlier try may still be on its way, so the one step that changes the key is tied to the version that the key had just before it.
 
 import CoteriePrimitives
 import CoterieRedisCommands
@@ -12,72 +12,52 @@ extension RemoteKey {
     /// The removal of a replaced collection's pages changes the key's version too, for a while.
     private static let attempts = 100
 
-    /// If a later part fails, the key is removed again where possible: a part must not pass for the whole.
     package func replace(with value: RedisValue) async throws {
-        let (first, additions) = parts(of: value.content)
-        guard !additions.isEmpty else {
+        let parts = parts(of: value.content)
+        guard parts.count > 1 else {
             try await run(.store(value), isWrite: true)
             return
         }
-        try await runOnce(.store(RedisValue(first)))
-        var length: Int? = if case .list(let elements) = first { elements.count } else { nil }
+        guard let answer = try await run(.draft(.begin(parts[0])), isWrite: true)?.first else {
+            throw RedisKeyFault.unexpected
+        }
+        let draft = UInt64(truncatingIfNeeded: try answer.number())
         do {
-            for addition in additions {
-                guard let before = length else {
-                    try await run(task([addition]), isWrite: true)
-                    continue
-                }
-                length = try await runOnce(task([addition])).first?.number()
-                guard length == before + addition.1.count else { throw RedisKeyFault.disturbed }
-            }
-            // The deadline comes last: after it had passed, the later parts would begin a key that never expires.
-            if let until = value.until {
-                try await run(task([("PEXPIREAT", [ByteBuffer(string: "\(until.milliseconds)")])]), isWrite: true)
-            }
-        } catch  where error as? RedisKeyFault != .disturbed {
-            _ = try? await runOnce(.store(RedisValue(.nothing)))
+            for part in parts.dropFirst() { try await run(.draft(.add(part, to: draft)), isWrite: true) }
+            try await runOnce(.draft(.publish(draft, until: value.until)))
+        } catch {
+            // Otherwise the owners remove the draft when its lease ends.
+            _ = try? await run(.draft(.discard(draft)), isWrite: true)
             throw error
         }
     }
 
     /// A write that takes no effect if it arrives after a later one.
-    @discardableResult
-    private func runOnce(_ task: RedisProcedure.Task) async throws -> [RESPValue] {
+    private func runOnce(_ task: RedisProcedure.Task) async throws {
         for attempt in 0 ..< Self.attempts {
-            if let replies = try await run(task, isWrite: true, at: version()) { return replies }
+            if try await run(task, isWrite: true, at: version()) != nil { return }
             try await Task.sleep(for: .milliseconds(10 * attempt))
         }
-        throw RedisKeyFault.disturbed
+        throw RedisKeyFault("it was not replaced, because it keeps changing: pause its clients")
     }
 
-    /// What the key is replaced with, and the commands that add the rest.
-    private func parts(of content: RedisValue.Content) -> (RedisValue.Content, [(String, [ByteBuffer])]) {
+    /// Each fits one request.
+    private func parts(of content: RedisValue.Content) -> [RedisValue.Content] {
         switch content {
-        case .nothing, .string, .sketch: (content, [])
-        case .list(let elements): parts(of: elements, RedisValue.Content.list, "RPUSH") { [$0] }
-        case .set(let members): parts(of: members.inPageOrder { $0 }, RedisValue.Content.set(of:), "SADD") { [$0] }
+        case .nothing, .string, .sketch: [content]
+        case .list(let elements): runs(of: elements, \.readableBytes).map { .list($0) }
+        case .set(let members): runs(of: members.inPageOrder { $0 }, \.readableBytes).map { .set(of: $0) }
         case .hash(let pairs):
-            parts(of: pairs.inPageOrder(\.name), RedisValue.Content.hash(of:), "HSET") { [$0.name, $0.value] }
+            runs(of: pairs.inPageOrder(\.name)) { $0.name.readableBytes + $0.value.readableBytes }.map { .hash(of: $0) }
         case .sortedSet(let scores):
-            parts(of: scores.inPageOrder(\.member), RedisValue.Content.sortedSet(of:), "ZADD") {
-                [ByteBuffer(string: "\($0.score)"), $0.member]
-            }
+            runs(of: scores.inPageOrder(\.member)) { $0.member.readableBytes + MemoryLayout<Double>.size }
+                .map { .sortedSet(of: $0) }
         }
     }
 
-    private func parts<Element>(
-        of elements: [Element], _ content: ([Element]) -> RedisValue.Content, _ command: String,
-        _ words: (Element) -> [ByteBuffer]
-    ) -> (RedisValue.Content, [(String, [ByteBuffer])]) {
-        let runs = elements.runs(within: (part.elements, part.bytes)) {
-            (1, words($0).reduce(0) { $0 + $1.readableBytes })
-        }
-        return (content(runs.first ?? []), runs.dropFirst().map { (command, $0.flatMap(words)) })
+    private func runs<Element>(of elements: [Element], _ bytes: (Element) -> Int) -> [[Element]] {
+        elements.runs(within: (part.elements, part.bytes)) { (1, bytes($0)) }
     }
-}
-
-extension RedisKeyFault {
-    static let disturbed = Self("another client has changed the key while it was written, so it may be incomplete")
 }
 
 extension Array {

@@ -32,8 +32,8 @@ package struct RemoteKey: Sendable {
     package static let mostBytes = Limits.maxMessageBytes - (1 << 20)
 
     /// The replies to commands, each given by its name and what follows the key.
-    func ask(_ commands: [(String, [ByteBuffer])], isWrite: Bool = false) async throws -> [RESPValue] {
-        guard let replies = try await run(task(commands), isWrite: isWrite), replies.count == commands.count else {
+    func ask(_ commands: [(String, [ByteBuffer])]) async throws -> [RESPValue] {
+        guard let replies = try await run(task(commands)), replies.count == commands.count else {
             throw RedisKeyFault.unexpected
         }
         return replies

@@ -53,13 +53,13 @@ extension RedisUnion: LeavingPages {
         }
     }
 
-    /// A tree that the key has given up, and whether a concurrent write has brought the tree back.
-    package static func leftover(in object: CausalObject) -> (tree: UInt64, isInUse: Bool)? {
+    /// The trees that the key has given up or does not use yet, and whether a concurrent write has brought each back.
+    package static func leftovers(in object: CausalObject) -> [(tree: UInt64, isInUse: Bool)] {
         let entries = candidates(in: object, named: NameTable()).compactMap { try? RedisEntry($0) }
-        for case .leftover(let tree) in entries {
+        return entries.compactMap { entry in
+            guard case .leftover(let tree) = entry else { return nil }
             return (tree, entries.contains { if case .tree(_, tree) = $0 { true } else { false } })
         }
-        return nil
     }
 
     /// Drops the leftovers of a tree. While pages remain one is written anew, so that the owners come back to the key.

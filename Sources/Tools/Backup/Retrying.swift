@@ -8,6 +8,8 @@ private let passing: Set<CoterieError.Code> = [
     .rightsUnreachable,
     // A bucket type that was just created has not reached every node.
     .unknownBucketType,
+    // A put of an earlier attempt has arrived late.
+    .preconditionFailed,
 ]
 
 /// Tries for about half a minute, which outlasts a node's death.

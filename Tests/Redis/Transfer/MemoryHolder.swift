@@ -11,7 +11,7 @@ import NIOCore
 
 /// A test awaits one request at a time, so nothing here is used concurrently.
 final class MemoryHolder: @unchecked Sendable {
-    private let space: MemorySpace
+    private var space: MemorySpace
     private(set) var requests = 0
     /// Runs before each request, with its number from 1.
     var before: (Int, RedisProcedure, _ isWrite: Bool) throws -> Void = { _, _, _ in }
@@ -38,6 +38,29 @@ final class MemoryHolder: @unchecked Sendable {
     @discardableResult
     func run(_ procedure: RedisProcedure, isWrite: Bool = true) throws -> ProcedureAnswer {
         try RedisRunner().run(procedure, rights: nil, isWrite: isWrite, in: space)
+    }
+
+    var storedPages: Int { space.objects.count { $0.key.isPage && !$0.value.siblings.isEmpty } }
+    var hasLeftovers: Bool { space.objects[space.terms.home].map(RedisUnion.hasLeftovers) ?? false }
+
+    /// Lets time pass, and then does what the owners do in the background.
+    func collect(afterSeconds seconds: Int64 = 0) throws {
+        var terms = space.terms
+        terms.occasion.now = WallTime(milliseconds: terms.occasion.now.milliseconds + 1_000 * seconds)
+        space = MemorySpace(space.objects, terms, .all, first: space.nextDot)
+        var before: Dot
+        repeat {
+            before = space.nextDot
+            try run(RedisProcedure(.collect))
+        } while space.nextDot != before
+    }
+
+    /// The key as a reader finds it now.
+    func value() throws -> RedisValue {
+        guard case .bulk(let bytes)? = try run(RedisProcedure(.dump), isWrite: false).replies.last else {
+            throw RedisKeyFault.unexpected
+        }
+        return try RedisValue(decoding: bytes, as: "a value")
     }
 
     /// A command of another client.

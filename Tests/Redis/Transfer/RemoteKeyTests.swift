@@ -64,7 +64,7 @@ private func content(_ kind: CollectionKind, _ count: Int) -> RedisValue.Content
     }
 
     /// One write is lost, the whole is begun again, and the lost write arrives before each later request.
-    @Test(arguments: 1 ... 4) func aLateRequestDuplicatesNothing(lost: Int) async throws {
+    @Test(arguments: 1 ... 5) func aLateRequestDuplicatesNothing(lost: Int) async throws {
         let (holder, value) = (MemoryHolder(), RedisValue(content(.list, 400)))
         var (writes, late) = (0, RedisProcedure?.none)
         holder.before = { _, procedure, isWrite in
@@ -79,18 +79,82 @@ private func content(_ kind: CollectionKind, _ count: Int) -> RedisValue.Content
         #expect(try await holder.key.read() == value)
     }
 
-    @Test func aPartDoesNotPassForTheWhole() async throws {
+    private let former = RedisValue(content(.set, 300), until: WallTime(milliseconds: 9_000_000))
+
+    private func holderOfFormerValue() throws -> MemoryHolder {
         let holder = MemoryHolder()
-        holder.before = { number, _, _ in if number == 4 { throw Lost() } }
-        await #expect(throws: Lost.self) { try await holder.key.replace(with: RedisValue(content(.set, 400))) }
-        #expect(try await holder.key.read().content == .nothing)
+        try holder.run(RedisProcedure(.store(former)))
+        return holder
     }
 
-    @Test func anotherWriterOfAListIsNoticed() async throws {
-        let holder = MemoryHolder()
-        holder.before = { number, _, _ in if number == 4 { try holder.command("LPOP k") } }
-        await #expect(throws: RedisKeyFault.disturbed) {
+    @Test(arguments: [CollectionKind.list, .set, .hash, .zset])
+    func readersFindTheFormerValueUntilTheLastStep(kind: CollectionKind) async throws {
+        let (holder, value) = (try holderOfFormerValue(), RedisValue(content(kind, 400)))
+        var found: [Bool] = []
+        holder.before = { _, _, _ in
+            // Each step comes in time, although all together take long.
+            try holder.collect(afterSeconds: 100)
+            found.append(try holder.value() == former)
+        }
+        try await holder.key.replace(with: value)
+        #expect(found.count > 4 && !found.contains(false))
+        try holder.collect(afterSeconds: 1_000)
+        #expect(try holder.value() == value)
+        try holder.command("DEL k")
+        try holder.collect()
+        #expect(holder.storedPages == 0 && !holder.hasLeftovers)
+    }
+
+    /// - Parameter isKilled: no later request arrives either.
+    @Test(arguments: 2 ... 6, [false, true])
+    func aFailedWriteLeavesTheFormerValueAndNothingElse(failing: Int, isKilled: Bool) async throws {
+        let holder = try holderOfFormerValue()
+        let pages = holder.storedPages
+        holder.before = { number, _, _ in if number == failing || isKilled && number > failing { throw Lost() } }
+        await #expect(throws: Lost.self) { try await holder.key.replace(with: RedisValue(content(.list, 400))) }
+        try holder.collect(afterSeconds: isKilled ? 120 : 0)
+        let isKept = try holder.value() == former
+        #expect(isKept && holder.storedPages == pages && !holder.hasLeftovers)
+    }
+
+    @Test func aWriterThatWasAwayForTooLongChangesNothing() async throws {
+        let holder = try holderOfFormerValue()
+        let pages = holder.storedPages
+        holder.before = { number, _, _ in if number == 3 { try holder.collect(afterSeconds: 120) } }
+        await #expect(throws: RedisKeyFault.self) {
             try await holder.key.replace(with: RedisValue(content(.list, 400)))
         }
+        let isKept = try holder.value() == former
+        #expect(isKept && holder.storedPages == pages)
+    }
+
+    @Test(arguments: ["DEL k", "SET k text", "SADD k other", "PEXPIREAT k 1"])
+    func anotherClientDoesNotSpoilTheNewValue(command: String) async throws {
+        let (holder, value) = (try holderOfFormerValue(), RedisValue(content(.set, 400)))
+        holder.before = { number, _, _ in
+            if number == 4 { try holder.command(command) }
+            try holder.collect()
+        }
+        try await holder.key.replace(with: value)
+        let isWhole = try holder.value() == value
+        #expect(isWhole)
+    }
+
+    @Test(arguments: 2 ... 6) func ofTwoWritersTheLastToFinishWins(interrupted: Int) async throws {
+        let holder = MemoryHolder()
+        let (inner, outer) = (RedisValue(content(.hash, 300)), RedisValue(content(.hash, 400)))
+        var key = RemoteKey(name: holder.key.name) { procedure, isWrite in
+            if holder.requests + 1 == interrupted {
+                try await holder.key.replace(with: inner)
+                try holder.collect()
+                let isWhole = try holder.value() == inner
+                #expect(isWhole)
+            }
+            return try await holder.key.send(procedure, isWrite)
+        }
+        key.part = holder.key.part
+        try await key.replace(with: outer)
+        let isWhole = try holder.value() == outer
+        #expect(isWhole)
     }
 }

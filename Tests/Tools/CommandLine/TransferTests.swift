@@ -111,6 +111,66 @@ extension Scratch {
         }
     }
 
+    /// The paused node finds requests in its sockets when their rows have long been written again.
+    @Test(arguments: [false, true]) func aLateRequestLeavesNoExtraSibling(restores: Bool) async throws {
+        try await Scratch.withCluster(["--partitions", "8"]) { scratch in
+            let (keys, siblings) = (0 ..< 200, (1 ... 20).map { #"{"value":"v\#($0)"}"# }.joined(separator: ","))
+            try scratch.write(
+                keys.map { #"{"key":"k\#($0)","siblings":[\#(siblings)]}"# }.joined(separator: "\n"), to: "in.jsonl")
+            if restores {
+                try await scratch.run("import saved in.jsonl")
+                try await scratch.run("backup create full")
+            }
+            let line = restores ? "backup restore full --bucket saved --as b" : "import b in.jsonl --timeout 3s"
+            let writer = try Binary.start(line.split(separator: " ").map(String.init), in: scratch)
+            try #require(
+                await eventually { (try? await Binary.run(["keys", "b"], in: scratch))?.output.contains("k") == true })
+            try await scratch.run("local pause n2")
+            let ran = await writer.end()
+            #expect(ran.status == 0, "\(ran)")
+            try await scratch.run("local resume n2")
+            try #require(
+                await eventually {
+                    (try? await Binary.run(["get", "b", "k0", "--r", "all"], in: scratch))?.status != 69
+                })
+            let counts = try await scratch.exported("b --r all").map { $0.ranges(of: #""value""#).count }
+            #expect(counts.count == keys.count && Set(counts) == [20])
+        }
+    }
+
+    /// Database 0 is placed by slot, and the others as a whole.
+    @Test(arguments: [0, 3]) func aLargeCollectionReplacesItsKeyInOneStepOrNotAtAll(database: Int) async throws {
+        try await Scratch.withCluster(["--partitions", "2", "--limits-max-value-bytes", "65536"]) { scratch in
+            let door = LocalCluster.respPort(beside: try scratch.cluster().members[0].peer)
+            let (key, count) = (String(repeating: "k", count: 4_096), 15_001)
+            func ask(_ commands: String...) async throws -> [String] {
+                let lines = ["SELECT \(database)"] + commands
+                return Array(try await askRedis(door, lines, lines: lines.count).dropFirst())
+            }
+            func startImport(endingIn last: String) throws -> RunningCommand {
+                let elements = ((1 ..< count).map { "\"\($0)\"" } + ["\"\(last)\""]).joined(separator: ",")
+                try scratch.write(#"{"key":"\#(key)","redisType":"list","value":[\#(elements)]}"#, to: "in.jsonl")
+                let bucket = database == 0 ? "redis" : "redis.\(database)"
+                return try Binary.start(["import", bucket, "in.jsonl", "--type", "redis"], in: scratch)
+            }
+            #expect(try await ask("RPUSH \(key) former", "EXPIRE \(key) 5000") == [":1", ":1"])
+
+            let failed = await (try startImport(endingIn: String(repeating: "x", count: 70_000))).end()
+            #expect(failed.status == 65 && failed.errors.contains("limits.maxValueBytes"))
+            #expect(try await ask("LLEN \(key)", "EXPIRE \(key) 5000 XX", "DBSIZE") == [":1", ":1", ":1"])
+
+            let running = try startImport(endingIn: "last")
+            var seen: Set<[String]> = []
+            _ = await eventually {
+                seen.insert((try? await ask("LLEN \(key)", "DBSIZE")) ?? [])
+                return !running.process.isRunning
+            }
+            #expect(await running.end().status == 0)
+            #expect(seen.isSubset(of: [[":1", ":1"], [":\(count)", ":1"]]), "\(seen)")
+            #expect(try await ask("LLEN \(key)", "TTL \(key)", "DBSIZE") == [":\(count)", ":-1", ":1"])
+        }
+    }
+
     @Test func aRunningRedisIsCopiedWithItsTTLs() async throws {
         try await Scratch.withCluster { scratch in
             let port = try #require(PortCheck.freeBasePort(nodes: 1)) + 1

@@ -65,15 +65,20 @@ extension Keyspace {
         moved.owner = key(target)
         try moved.save()
         try records.perform(.release(tree: id), on: head.key)
-        try records.perform(.tree(family, id: id), on: moved.owner)
-        if let until = state.until { try setDeadline(until, of: target) }
-        if family == .list || family == .sortedSet { ready(target) }
+        try create(target, fromTree: id, of: family, until: state.until)
+    }
+
+    /// Gives an absent key a tree whose root names that key.
+    func create(_ name: ByteBuffer, fromTree id: UInt64, of family: RedisFamily, until: WallTime?) throws(RESPError) {
+        try records.perform(.tree(family, id: id), on: key(name))
+        if let until { try setDeadline(until, of: name) }
+        if family == .list || family == .sortedSet { ready(name) }
     }
 }
 
 extension RedisValue.Content {
     /// In bytes, with its value or score.
-    fileprivate var longestElement: Int {
+    var longestElement: Int {
         switch self {
         case .nothing, .string, .sketch: 0
         case .hash(let pairs): pairs.reduce(0) { max($0, $1.name.readableBytes + $1.value.readableBytes) }

@@ -84,6 +84,9 @@ package final class Execution {
             try check(records.terms.home.key, writes: true)
             try keys.store(value, as: records.terms.home.key)
             return [.ok]
+        case .draft(let step):
+            try check(records.terms.home.key, writes: true)
+            return [try Draft.perform(step, in: keys)]
         case .collect:
             try check(records.terms.home.key, writes: true)
             try collect()
@@ -205,7 +208,13 @@ package final class Execution {
         if let change = RedisUnion.takingHiddenTrees(of: try records.object(key)) {
             try records.change(key) { _, _ in change }
         }
-        guard let (tree, isInUse) = RedisUnion.leftover(in: try records.object(key)) else { return }
+        for (tree, isInUse) in RedisUnion.leftovers(in: try records.object(key)) {
+            if try !Draft.isLeased(tree, records) { return try collect(tree, of: key, isInUse: isInUse) }
+        }
+    }
+
+    private func collect(_ tree: UInt64, of key: ObjectKey, isInUse: Bool) throws(RESPError) {
+        try Draft.endLease(of: tree, records)
         // A tree that names another owner was renamed while a plain write replaced this key.
         let pages = isInUse ? nil : try TreePages(tree, of: key, records)
         try pages?.demolish(atMost: Self.pagesAtOnce)

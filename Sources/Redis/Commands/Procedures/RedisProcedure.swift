@@ -16,6 +16,8 @@ package struct RedisProcedure: Sendable {
         case dump
         /// Replaces the request's key, and answers OK.
         case store(RedisValue)
+        /// Replaces the request's key with a collection that is too large for one request.
+        case draft(DraftStep)
         /// Removes some pages that the request's key has given up.
         case collect
     }
@@ -94,6 +96,7 @@ extension RedisProcedure: Canonical {
         case .dump: write(3, nil as Bool?)
         case .store(let value): write(4, value)
         case .collect: write(5, nil as Bool?)
+        case .draft(let step): write(6, step)
         }
         watched.append(to: &out)
         seed.append(to: &out)
@@ -110,6 +113,7 @@ extension RedisProcedure: Canonical {
             case 3: .dump
             case 4: .store(try RedisValue(from: &reader))
             case 5: .collect
+            case 6: .draft(try DraftStep(from: &reader))
             case let other: throw reader.fault("there is no task \(other)")
             }
         self.init(task, watching: try [RedisPair](from: &reader), seed: try UInt64(from: &reader))

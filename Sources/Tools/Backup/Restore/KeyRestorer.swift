@@ -1,7 +1,7 @@
 // Gives one key of the target its saved value, by ordinary requests at majority quorums.
 //
 // What must hold: **a write that is tried again counts once.** Additions carry an id. Other operations change nothing the second time.
-// A put whose outcome is unknown is not repeated: the key is read, and written anew over what is found.
+// A put whose outcome is unknown is not repeated: the key is read, and written anew over what is found (`SiblingWrites`).
 
 import CoterieAPI
 import CoterieCausality
@@ -56,8 +56,7 @@ struct KeyRestorer: Sendable {
         if kind.holdsContents {
             let contents = try Recreation.contents(of: object, kind).filter { $0.expires.map { $0 > .present } ?? true }
             if contents.isEmpty, isThere { try await delete(key) }
-            try await put(contents, key, over: found.context)
-            return true
+            return try await put(contents, key, kind, over: found)
         }
         let marks = KeyTTL(of: object)
         object = marks.unexpired(object, kind == .register ? ReplicatedRegister.self : nil, at: .present)
@@ -86,14 +85,26 @@ struct KeyRestorer: Sendable {
         return true
     }
 
-    /// The first replaces what is there, and the others become its siblings.
-    private func put(_ contents: [Content], _ key: ObjectKey, over context: VersionVector) async throws {
-        try await patiently { isRetry in
-            var context: VersionVector? = isRetry ? try await read(key).context : context
+    /// False if a client has written the key meanwhile, and that value was kept.
+    private func put(_ contents: [Content], _ key: ObjectKey, _ kind: TypeKind, over found: CausalObject) async throws
+        -> Bool
+    {
+        var mayHaveWritten = false
+        return try await patiently { isRetry in
+            let found = isRetry ? try await read(key) : found
+            if !found.siblings.isEmpty, !mayHaveWritten, existing != .replace { return false }
+            var writes = SiblingWrites(
+                replacing: found.context, vtags: kind == .siblings ? found.siblings.map { vtag(of: $0.dot) } : nil)
             for content in contents {
-                _ = try await expiring(at: content.expires).perform(
-                    .put(content, context: context.take(), condition: nil), key)
+                do throws(CoterieError) {
+                    writes.note(try await expiring(at: content.expires).perform(writes.put(content), key).receipt)
+                    mayHaveWritten = true
+                } catch {
+                    mayHaveWritten = mayHaveWritten || error.outcome == .unknown
+                    throw error
+                }
             }
+            return true
         }
     }
 
@@ -114,19 +125,21 @@ struct KeyRestorer: Sendable {
 
     private func read(_ key: ObjectKey) async throws -> CausalObject {
         var found = CausalObject()
-        try await patiently { _ in if case .object(let object) = try await perform(.get, key) { found = object } }
+        try await patiently { _ in
+            if case .object(let object) = try await perform(.get, key).result { found = object }
+        }
         return found
     }
 
     /// Names every quorum, so that no property of the bucket weakens it.
     private func perform(_ operation: CoterieWire.Operation, _ key: ObjectKey, id: OperationID? = nil)
         async throws(CoterieError)
-        -> ClientResult
+        -> ClientReply
     {
         var options = RequestOptions()
         if operation.isWrite { options.w = .quorum } else { options.r = .quorum }
         (options.ordered, options.operationID, options.sloppy) = (.default, id, false)
         options.ttl = ttl
-        return try await client.perform(ClientRequest(key: key, operation: operation, options: options)).result
+        return try await client.perform(ClientRequest(key: key, operation: operation, options: options))
     }
 }

@@ -1,10 +1,8 @@
-// Keys of the types siblings and lww.
-//
-// What must hold: **a row that is written again leaves no second sibling.** A plain put whose node dies can appear when that node returns.
-// So the put is conditional on what was read, which makes it an ordered command: of two tries only one succeeds.
+// Keys of the types siblings and lww. `SiblingWrites` says why a row that is written again leaves no extra sibling.
 
 import CoterieCausality
 import CoterieClient
+import CoterieCommandSupport
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
@@ -29,10 +27,11 @@ extension TransferBucket {
         }
         let seen = try found.map { try CausalContext(text: $0.context.text).vector }
         let vtags = found?.vtags ?? []
-        var condition: Condition? = !isConditional ? nil : vtags.isEmpty ? .absent : .anyVtag(vtags)
-        // With one context for all, each replaces what was found, and none the others.
-        for (content, options) in puts {
-            try await perform(.put(content, context: seen, condition: condition.take()), on: key, options)
+        var writes = SiblingWrites(replacing: seen ?? VersionVector(), vtags: isConditional ? vtags : nil)
+        for (content, var options) in puts {
+            // The bucket's property may be `off`.
+            if isConditional { options.ordered = options.ordered ?? .default }
+            writes.note(try await perform(writes.put(content), on: key, options))
         }
         return (.written, !vtags.isEmpty)
     }

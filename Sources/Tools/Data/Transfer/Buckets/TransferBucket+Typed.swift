@@ -36,14 +36,14 @@ extension TransferBucket {
         let isRemoved = isThere && present == nil
         if isRemoved {
             try await retrying { _ in
-                try await perform(.delete(context: object.context, condition: nil), on: key, options)
+                _ = try await perform(.delete(context: object.context, condition: nil), on: key, options)
             }
         }
         if isExpired { return .gone }
         for operation in operations {
             let id = try type.traits(of: operation).keepsID ? Self.id(of: operation, after: context) : nil
             try await retrying { _ in
-                try await perform(.update(operation, context: object.context, id: id), on: key, writing)
+                _ = try await perform(.update(operation, context: object.context, id: id), on: key, writing)
             }
         }
         return operations.isEmpty && !isRemoved ? .unchanged : .written

@@ -117,8 +117,10 @@ struct TransferBucket: Sendable {
     }
 
     /// Unlike `Bucket`, it names no write by itself: the ids of a whole import would fill the partitions' ledgers.
-    func perform(_ operation: CoterieWire.Operation, on key: ByteBuffer, _ options: RequestOptions) async throws {
-        _ = try await client.perform(ClientRequest(key: objectKey(key), operation: operation, options: options))
+    func perform(_ operation: CoterieWire.Operation, on key: ByteBuffer, _ options: RequestOptions) async throws
+        -> Receipt
+    {
+        try await client.perform(ClientRequest(key: objectKey(key), operation: operation, options: options)).receipt
     }
 
     /// Begins `body` anew while the cluster is in trouble.
