@@ -90,6 +90,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     /// Of a client: how long it may take for a frame.
     private var patience: FramePatience?
     private var helloTimer: Scheduled<Void>?
+    private var expiry: CertificateExpiry?
     /// Nil on every link that nothing was done to on purpose.
     private var faults: ConnectionFaults?
 
@@ -114,9 +115,15 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         }
     }
 
-    /// After the hellos: larger frames, another backlog. `pauseBytes`: unsent bytes beyond which nothing is read.
+    /// After the hellos: larger frames, another backlog, and time until the other end's certificate expires.
+    /// `pauseBytes`: unsent bytes beyond which nothing is read.
     func raiseLimits(maxFrameBytes: Int, maxBacklogBytes: Int, pauseBytes: Int?) {
         helloTimer.take()?.cancel()
+        if let context, expiry == nil {
+            expiry = CertificateExpiry(of: context.channel) { [weak self] in
+                self?.doom(.lost("the certificate of the other end expires"))
+            }
+        }
         decoder.maxFrameBytes = maxFrameBytes
         self.maxFrameBytes = maxFrameBytes
         self.maxBacklogBytes = maxBacklogBytes
@@ -361,6 +368,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         let told: ConnectionEnd = if case .draining(let first) = state { first } else { end }
         state = .ended
         helloTimer.take()?.cancel()
+        expiry.take()?.cancel()
         (outbound, full, longMessages) = (ByteBuffer(), ([], 0), LongMessages())
         faults?.discard()
         faults = nil

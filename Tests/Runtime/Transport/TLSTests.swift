@@ -59,6 +59,16 @@ import Testing
         for node in nodes { try await node.stop() }
     }
 
+    @Test(arguments: [0, 1]) func aConnectionEndsWithTheCertificateOfEitherEnd(at place: Int) async throws {
+        let both = try [0, 1].map { try files("n\($0 + 1)", valid: $0 == place ? 3 : 3_600) }
+        let nodes = try await pair(both[0], both[1])
+        let end = try NodeCertificate(both[place]).expires
+        for node in nodes {
+            try await node.wait("the end of the connection") { Date.now > end && !$0.network.reachesMembers }
+        }
+        for node in nodes { try await node.stop() }
+    }
+
     enum Impostor: CaseIterable { case noCertificate, otherMember, otherCluster, foreignAuthority, expired }
 
     @Test(arguments: Impostor.allCases, [0, 1])
