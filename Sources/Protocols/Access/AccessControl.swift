@@ -80,6 +80,7 @@ public final class AccessControl: Sendable {
     private let tls: NodeTLS?
     let refusals: RefusalLog
     private let known = Mutex<Accounts?>(nil)
+    private let knownHistory = Mutex(MemberHistory())
     /// Counts the changes of `known`, so that a request need not take the lock.
     let generation = Atomic(0)
     private let checker = PasswordChecker()
@@ -109,6 +110,15 @@ public final class AccessControl: Sendable {
     public func publish(_ accounts: Accounts) {
         known.withLock { $0 = accounts }
         generation.add(1, ordering: .releasing)
+        if let history = accounts.history { publish(history) }
+    }
+
+    package var history: MemberHistory { knownHistory.withLock { $0 } }
+
+    /// A saved history holds from the node's start, while saved users wait for a quorum first.
+    package func publish(_ history: MemberHistory) {
+        knownHistory.withLock { $0 = history }
+        tls?.distrust(formerMembers: history.formerMembers)
     }
 
     /// Puts a connection that was just accepted under guard, if the node has credentials. To be called on its event loop.

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRing
 import CoterieTypes
 import CoterieWire
 import Foundation
@@ -45,6 +46,8 @@ public struct Accounts: Codable, Hashable, Sendable {
     public private(set) var users: [String: User] = [:]
     /// The salts of the seeds that were applied.
     private var usedSeeds: [Data] = []
+    /// Nil until a node has recorded the members.
+    package private(set) var history: MemberHistory?
 
     static let maxUsers = 1_000
     static let maxGrants = 100
@@ -144,6 +147,14 @@ public struct Accounts: Codable, Hashable, Sendable {
         users[seed.user] = User(password: seed.password, grants: [Grant(.admin)])
         version += 1
         return true
+    }
+
+    /// Records who has joined or left. Accounts without a first administrator stay empty.
+    package mutating func follow(_ layout: Layout) {
+        var history = history ?? MemberHistory()
+        guard version > 0, history.follow(layout) else { return }
+        self.history = history
+        version += 1
     }
 
     public static func problem(ofName name: String) -> String? {

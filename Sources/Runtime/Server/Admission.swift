@@ -23,12 +23,14 @@ final class Admission: @unchecked Sendable {
     private let process: UInt64
     /// Of a member its cluster's; nil where this process is to be taken in.
     private let clusterName: String?
+    private let directory: String
     private let transport: TransportSettings
     private let logger: Logger
     private let tick: EndOfTick
     private let promise: EventLoopPromise<Answer?>
     /// Of the node that is asked now.
     private var ports = ProtocolPorts()
+    private var epoch = Epoch(0)
     private var connection: NativeConnection?
     private var attempts = 0
     private var isOver = false
@@ -40,9 +42,10 @@ final class Admission: @unchecked Sendable {
     private static let patience = TimeAmount.seconds(10)
 
     init(
-        _ joining: NodeSettings.Joining, process: UInt64, memberOf clusterName: String?, on eventLoop: any EventLoop,
-        transport: TransportSettings, logger: Logger
+        _ joining: NodeSettings.Joining, process: UInt64, memberOf clusterName: String?, directory: String,
+        on eventLoop: any EventLoop, transport: TransportSettings, logger: Logger
     ) {
+        self.directory = directory
         self.transport = transport
         self.eventLoop = eventLoop
         self.joining = joining
@@ -63,7 +66,7 @@ final class Admission: @unchecked Sendable {
     }
 
     /// Asks; returns the first layout that names this node; of a member any layout, nil where nobody answers in time. Throws
-    /// `NodeStartError.nameTaken`, or a cancellation after `cancel`.
+    /// `NodeStartError.nameTaken` or `left`, or a cancellation after `cancel`.
     func ask() async throws -> Answer? {
         logger.notice(
             "\(Self.purpose(isMember: isMember))",
@@ -123,7 +126,7 @@ final class Admission: @unchecked Sendable {
 
 extension Admission: NativeConnectionOwner {
     func connected(_ connection: NativeConnection, _ hello: Hello) {
-        (lastEnd, ports) = (nil, hello.ports)
+        (lastEnd, ports, epoch) = (nil, hello.ports, hello.epoch)
         request(on: connection)
     }
 
@@ -147,7 +150,11 @@ extension Admission: NativeConnectionOwner {
 
     func ended(_ connection: NativeConnection, _ end: ConnectionEnd) {
         self.connection = nil
-        if lastEnd != "\(end)" {
+        // A secured cluster shows its layout only to members, so this is how it tells a joiner to wait.
+        if case .refused(let refusal) = end, refusal.reason == .unknownMember {
+            let left = NodeStartError.left(name: joining.member.name, epoch: epoch, directory: directory)
+            if isMember { return self.end(.failure(left)) }
+        } else if lastEnd != "\(end)" {
             lastEnd = "\(end)"
             logger.warning("no answer from a node of the cluster", metadata: ["reason": "\(end)"])
         }

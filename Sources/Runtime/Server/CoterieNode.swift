@@ -219,8 +219,8 @@ public final class CoterieNode: Sendable {
             throw NodeStartError.peerPort(error)
         }
         let admission = Admission(
-            joining, process: nonce, memberOf: first?.clusterName, on: eventLoop, transport: security.transport,
-            logger: logger)
+            joining, process: nonce, memberOf: first?.clusterName, directory: settings.dataDirectory, on: eventLoop,
+            transport: security.transport, logger: logger)
         self.admission.withLock { $0 = admission }
         defer { self.admission.withLock { $0 = nil } }
         entered(.waiting(reason: reason))
@@ -245,6 +245,7 @@ public final class CoterieNode: Sendable {
         }
         let gateway = HTTPGateway(settings: settings, core: core, network: network, credentials: security.credentials)
         let users = security.keeper(for: gateway)
+        if let users { core.eventLoop.execute { core.whenMemberConnected = users.catchUpSoon } }
         let host = settings.listenHost ?? member.http.host
         try await listeners.open(host: host)
         let layouts = LayoutAnnouncer(network)

@@ -19,7 +19,7 @@ final class LayoutInquiry: @unchecked Sendable {
     private let tick: EndOfTick
     private var timer: Scheduled<Void>?
     private var connection: NativeConnection?
-    private var asked: MemberNumber?
+    private var asked: (member: MemberNumber, epoch: Epoch)?
     private var attempts = 0
 
     /// How often it asks.
@@ -51,7 +51,7 @@ final class LayoutInquiry: @unchecked Sendable {
 
     private func hangUp() {
         connection?.close()
-        connection = nil
+        (connection, asked) = (nil, nil)
     }
 
     private func ask() {
@@ -76,15 +76,23 @@ extension LayoutInquiry: NativeConnectionOwner {
         guard case .member(let number, _, _) = hello.speaker, number != core.member.number else {
             return hangUp()
         }
-        asked = number
+        asked = (number, hello.epoch)
         _ = connection.send(.layoutRequest(LayoutRequest(epoch: core.machineLayout.epoch)))
     }
 
     func received(_ message: Message, on connection: NativeConnection) {
         guard case .layoutReply(let reply) = message, let asked else { return }
         hangUp()
-        core.learn(reply, from: asked)
+        core.learn(reply, from: asked.member)
     }
 
-    func ended(_ connection: NativeConnection, _ end: ConnectionEnd) { self.connection = nil }
+    /// A secured cluster shows a former member only the version that has left it out. As `LayoutKeeper` does, this node ends at once if
+    /// it is missing from a version behind the next one.
+    func ended(_ connection: NativeConnection, _ end: ConnectionEnd) {
+        self.connection = nil
+        guard let epoch = asked.take()?.epoch, case .refused(let refusal) = end, refusal.reason == .unknownMember,
+            epoch.rawValue > core.machineLayout.epoch.rawValue + 1
+        else { return }
+        core.learn(ofDismissalBy: epoch)
+    }
 }

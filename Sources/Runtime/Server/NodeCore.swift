@@ -80,6 +80,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var whenDismissed: (@Sendable () -> Void)?
     /// Called once the node adopts a layout that has it at other addresses than those where it listens.
     var whenPlacedElsewhere: (@Sendable () -> Void)?
+    var whenMemberConnected: (@Sendable () -> Void)?
     /// The layout that the machine acts on, for whoever asks from another thread.
     private let currentLayout: Mutex<Layout>
     private(set) var transitions = TransitionMeter()
@@ -342,6 +343,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         guard case .member(_, _, let nonce) = hello.speaker else { return }
         if !needsInquiry { inquiry.end() }
         feed(.memberConnected(member, nonce: nonce))
+        whenMemberConnected?()
         network.touch()
     }
 
@@ -391,6 +393,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         feed(.peer(.layoutReply(reply), from: member))
         network.touch()
     }
+
+    func learn(ofDismissalBy epoch: Epoch) { take(.dismissed(epoch)) }
 
     // MARK: Gathering writes
 

@@ -20,7 +20,7 @@ import Testing
         let logger = LogLines().logger
         let control = AccessControl(policy: AccessControl.Policy(), logger: logger)
         return (
-            AccountsKeeper(node: store, control: control, saved: saved, logger: logger, seed: { seed }, save: { _ in }),
+            AccountsKeeper(node: store, control: control, saved: saved, logger: logger, seed: { seed }, save: { $1() }),
             control
         )
     }
@@ -56,13 +56,26 @@ import Testing
         let old = try await first.apply(.add(seed.password, []), to: "gone")
         _ = try await first.apply(.remove, to: "gone")
         for (reachable, expected) in [(3, ["root"]), (1, ["gone", "root"])] {
-            store.state.withLock { $0.reachable = reachable }
+            store.state.withLock { ($0.reachable, $0.receivers) = (reachable, []) }
             let (keeper, control) = node(saved: old)
             let running = Task { await keeper.run() }
             while control.accounts == nil { try await Task.sleep(for: .milliseconds(1)) }
             #expect(control.accounts?.users.keys.sorted() == expected)
             running.cancel()
         }
+    }
+
+    @Test func aNodeWithoutAQuorumLearnsOfARemovalFromAnyMember() async throws {
+        let first = node(seed: seed).keeper
+        let old = try await first.apply(.add(seed.password, []), to: "gone")
+        let new = try await first.apply(.remove, to: "gone")
+        store.state.withLock { $0.reachable = 1 }
+        let (keeper, control) = node(saved: old)
+        let running = Task { await keeper.run() }
+        while control.accounts == nil { try await Task.sleep(for: .milliseconds(1)) }
+        #expect(control.accounts == new)
+        running.cancel()
+        withExtendedLifetime(first) {}
     }
 
     @Test func usersThatTheStoreHasLostAreWrittenBack() async throws {

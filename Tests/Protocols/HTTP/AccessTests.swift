@@ -20,7 +20,7 @@ import Testing
     init() throws {
         control = try Persona.control(log: log)
         keeper = AccountsKeeper(
-            node: node, control: control, saved: control.accounts, logger: log.logger, seed: { nil }, save: { _ in })
+            node: node, control: control, saved: control.accounts, logger: log.logger, seed: { nil }, save: { $1() })
     }
 
     private func basic(_ user: String, _ password: String = Persona.password) -> String {
@@ -121,7 +121,10 @@ import Testing
         #expect(try await ask(.delete, "/admin/users/ann", as: "Bearer \(token)").status == .forbidden)
         let listed = String(buffer: try await ask(.get, "/admin/users", as: admin).body)
         #expect(listed.contains(#"{"grants":[{"bucket":"b","role":"read"}],"hasToken":true,"name":"ann"}"#))
-        #expect(try await ask(.delete, "/admin/users/ann", as: admin).status == .ok)
+        let removal = try await ask(.delete, "/admin/users/ann", as: admin)
+        let described = try JSONDecoder().decode(UserDescription.self, from: Data(removal.body.readableBytesView))
+        let others = node.layout.members.map(\.name).filter { $0 != node.info.name }
+        #expect(removal.status == .ok && !others.isEmpty && described.unconfirmed == others)
         #expect(try await ask(.get, "/buckets/b/keys/k", as: "Bearer \(token)").status == .unauthorized)
         func line(_ change: String, _ outcome: String, by user: String = "admin") -> String {
             "administrative change change=\(change) from=192.0.2.1:1 outcome=\(outcome) protocol=http user=\(user)"

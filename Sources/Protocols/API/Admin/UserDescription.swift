@@ -9,6 +9,8 @@ public struct UserDescription: Codable, Hashable, Sendable {
     public var hasToken: Bool
     /// Only in the answer that has made it.
     public var token: String?
+    /// Only in the answer to a change: the members that have not confirmed it.
+    public var unconfirmed: [String]?
 
     package init(_ name: String, _ user: User?) {
         self.name = name

@@ -3,7 +3,8 @@
 // What must hold:
 // 1. No change is lost to a concurrent one: each is a conditional write, and so an ordered command.
 // 2. A node never goes back to older users: it adopts only a version that is not below its own.
-// 3. A node that reaches a quorum has a change within `interval`. One that does not goes by the copy that it saved last.
+// 3. A node that reaches a quorum has a change within `interval`. So has one that reaches any member with the change. Any other
+//    node goes by the copy that it saved last.
 // 4. The users survive the loss of their key's owners: a node that knows a newer version than the key's writes that back.
 
 import CoterieAccess
@@ -16,10 +17,17 @@ import Logging
 import NIOCore
 
 public actor AccountsKeeper {
+    /// Stores the users' JSON, and calls back if that has succeeded.
+    public typealias Save = @Sendable ([UInt8], _ done: @escaping @Sendable () -> Void) -> Void
+
     private let node: any NodeGateway
     private let control: AccessControl
     private let logger: Logger
-    private let save: @Sendable ([UInt8]) -> Void
+    private let members: AccountsExchange
+    private let catchUps: AsyncStream<Void>
+    /// To be called when a member has connected, which may know of changes that this node has missed. It does not retain the keeper.
+    public nonisolated let catchUpSoon: @Sendable () -> Void
+    private let save: Save
     private let seed: @Sendable () -> AdminSeed?
     private var newest: Accounts?
     /// The last value that was read, so that it is not decoded every second.
@@ -34,7 +42,7 @@ public actor AccountsKeeper {
     ///   - saved: what `save` was given last.
     public init(
         node: any NodeGateway, control: AccessControl, saved: Accounts?, logger: Logger,
-        seed: @escaping @Sendable () -> AdminSeed?, save: @escaping @Sendable ([UInt8]) -> Void
+        seed: @escaping @Sendable () -> AdminSeed?, save: @escaping Save
     ) {
         self.node = node
         self.control = control
@@ -42,17 +50,44 @@ public actor AccountsKeeper {
         self.seed = seed
         self.save = save
         newest = saved
+        members = AccountsExchange(node: node, control: control)
+        let (catchUps, request) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+        self.catchUps = catchUps
+        catchUpSoon = { request.yield() }
     }
 
     /// Returns when its task is cancelled.
     public func run() async {
+        await withDiscardingTaskGroup { [catchUps, members, control] tasks in
+            tasks.addTask { await self.poll() }
+            tasks.addTask { for await _ in catchUps where control.accounts != nil { await self.catchUp() } }
+            tasks.addTask {
+                for await json in members.offers {
+                    if let accounts = Accounts(json: json.readableBytesView) { await self.adopt(accounts) }
+                }
+            }
+        }
+    }
+
+    private func poll() async {
         let started = ContinuousClock.now
         while !Task.isCancelled {
-            let isCurrent = (try? await current()) != nil
-            if control.accounts == nil, .now > started + Self.startPatience, let newest { control.publish(newest) }
+            let layout = node.layout
+            let isCurrent = (try? await update(within: .seconds(1)) { $0.follow(layout) }) != nil
+            if !isCurrent, control.accounts != nil || .now > started + Self.startPatience {
+                await catchUp()
+                if control.accounts == nil, let newest { control.publish(newest) }
+            }
             try? await Task.sleep(for: isCurrent || control.accounts != nil ? Self.interval : .milliseconds(100))
         }
     }
+
+    private func catchUp() async {
+        if let newer = await members.accounts(after: newest?.version ?? 0) { adopt(newer) }
+    }
+
+    /// Tells all members of a change, and returns the names of those that have not confirmed it. They may still go by older users.
+    public func spread(_ accounts: Accounts) async -> [String] { await members.spread(accounts) }
 
     /// The users as a quorum has them now. They hold at this node when it returns.
     public func current() async throws(Failure) -> Accounts { try await update(within: .seconds(1)) { _ in } }
@@ -103,7 +138,7 @@ public actor AccountsKeeper {
         guard accounts.version >= newest?.version ?? 0, accounts != control.accounts else { return }
         newest = accounts
         control.publish(accounts)
-        if let json = try? accounts.json() { save(json) }
+        if let json = try? accounts.json() { save(json) { [weak members] in members?.noteSaved(accounts.version) } }
     }
 
     private func read(_ timeout: TimeSpan) async throws(Failure) -> (context: VersionVector, accounts: Accounts) {

@@ -52,8 +52,9 @@ extension Routes {
                 let grant = try await body(of: call, as: Grant.self)
                 change = revokes ? .revoke(grant) : .grant(grant)
             }
-            var described = UserDescription(name, try await keeper.apply(change, to: name).users[name])
-            described.token = token
+            let accounts = try await keeper.apply(change, to: name)
+            var described = UserDescription(name, accounts.users[name])
+            (described.token, described.unconfirmed) = (token, await keeper.spread(accounts))
             var answer = Answer(.ok, json: described)
             answer.headers[.cacheControl] = "no-store"
             return answer

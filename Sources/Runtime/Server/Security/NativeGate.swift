@@ -60,12 +60,13 @@ private final class NativePermit: ClientPermit, @unchecked Sendable {
                 answer(.listedPage(ListedPage(exchange: page.exchange, epoch: gateway.layout.epoch, status: status)))
             }
             return false
-        case .layoutReply where isFormerOrFutureMember && network.reachesMembers:
-            // A former member's certificate is still valid. Only a node that is cut off has to believe a member that it does not know.
-            return false
+        case .layoutReply where !mayAnnounceLayout: return false
         default: break
         }
-        guard let denial = gateway.session.denial(of: Action(message)) else { return true }
+        guard let denial = gateway.session.denial(of: Action(message)) else {
+            withholdLayout(answering: message)
+            return true
+        }
         if case .request(let request) = message {
             answer(.response(Response(id: request.id, reply: gateway.reply(denial))))
         } else {
@@ -74,7 +75,19 @@ private final class NativePermit: ClientPermit, @unchecked Sendable {
         return false
     }
 
-    private var isFormerOrFutureMember: Bool { member.map { gateway.layout.member(named: $0) == nil } == true }
+    /// Only a node that is cut off has to believe a member that it does not know, and never one that it knows to have left.
+    private var mayAnnounceLayout: Bool {
+        guard let member, gateway.layout.member(named: member) == nil else { return true }
+        return !network.reachesMembers && !gateway.session.control.history.formerMembers.contains(member)
+    }
+
+    /// Ends the connection of a node that is no member, before the node behind this gate can answer it. A request to join still counts.
+    private func withholdLayout(answering message: Message) {
+        guard let member, message.kind == .layoutRequest || message.kind == .joinRequest,
+            !gateway.session.control.history.shows(gateway.layout, to: member)
+        else { return }
+        network.refuse(client, Refusal(.unknownMember, "\(member) is no member of the cluster"))
+    }
 
     private func answer(_ message: Message) { _ = network.send(message, to: client) }
 }

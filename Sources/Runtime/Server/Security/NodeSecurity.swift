@@ -29,6 +29,7 @@ struct NodeSecurity: Sendable {
             credentials = nil
         }
         control = AccessControl(policy: credentials.map { _ in settings.logins }, tls: credentials?.tls, logger: logger)
+        if credentials != nil, let history = savedAccounts?.history { control.publish(history) }
         // Again once the layout is known: a node that has joined may have nothing but its data directory.
         if let member = settings.member ?? settings.joining?.member { try checkExposure(of: settings.placed(member)) }
         if !settings.cluster.name.isEmpty { try credentials?.check(cluster: settings.cluster.name) }
@@ -63,19 +64,23 @@ struct NodeSecurity: Sendable {
         }
     }
 
+    private var usersPath: String? { settings.engine == .log ? "\(settings.dataDirectory)/\(Self.savedUsers)" : nil }
+
+    private var savedAccounts: Accounts? {
+        usersPath.flatMap { FileManager.default.contents(atPath: $0) }.flatMap { Accounts(json: $0) }
+    }
+
     /// Nil on a node without credentials.
     /// - Parameter node: callable from any thread.
     func keeper(for node: any NodeGateway) -> AccountsKeeper? {
         guard let credentials else { return nil }
-        let path = settings.engine == .log ? "\(settings.dataDirectory)/\(Self.savedUsers)" : nil
-        let saved = path.flatMap { FileManager.default.contents(atPath: $0) }.flatMap { Accounts(json: $0) }
         let writer = DispatchQueue(label: "coterie.users")
-        return AccountsKeeper(node: node, control: control, saved: saved, logger: logger) {
+        return AccountsKeeper(node: node, control: control, saved: savedAccounts, logger: logger) {
             credentials.seed
-        } save: { [logger] json in
-            guard let path else { return }
+        } save: { [logger, path = usersPath] json, done in
+            guard let path else { return done() }
             writer.async {
-                guard !PrivateFiles.replace(path, with: json) else { return }
+                guard !PrivateFiles.replace(path, with: json) else { return done() }
                 logger.error(
                     "the users cannot be saved: after a restart without a quorum, this node would go by older ones",
                     metadata: ["file": "\(path)", "reason": "\(String(cString: strerror(errno)))"])

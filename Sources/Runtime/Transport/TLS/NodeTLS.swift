@@ -48,6 +48,7 @@ public final class NodeTLS: Sendable {
     /// How long a connection may stay without a login.
     let loginTimeout: TimeAmount
     private let contexts: Mutex<Contexts>
+    private let formerMembers = Mutex<Set<String>>([])
     private let identify: @Sendable (NIOSSLCertificate) -> CertifiedNode?
 
     /// - Parameter identify: the member that a verified certificate names.
@@ -63,6 +64,9 @@ public final class NodeTLS: Sendable {
 
     package func replace(_ contexts: Contexts) { self.contexts.withLock { $0 = contexts } }
 
+    /// Their certificates are still valid, but this node takes no answer from them.
+    package func distrust(formerMembers names: Set<String>) { formerMembers.withLock { $0 = names } }
+
     func acceptingHandler(forPeers: Bool) -> NIOSSLServerHandler {
         NIOSSLServerHandler(context: contexts.withLock { forPeers ? $0.forPeers : $0.forClients })
     }
@@ -74,6 +78,14 @@ public final class NodeTLS: Sendable {
     /// The member that the other end of a finished handshake has proved to be, of whichever cluster; nil if it showed no node's certificate.
     func certifiedNode(at channel: any Channel) -> CertifiedNode? {
         (try? channel.pipeline.syncOperations.nioSSL_peerCertificate()).flatMap(identify)
+    }
+
+    /// Why a node that calls as a client does not believe the other end.
+    func objection(toAnswersOf certified: CertifiedNode?) -> String? {
+        if let objection = objection(to: certified, being: nil) { return objection }
+        return certified.flatMap { node in
+            formerMembers.withLock { $0.contains(node.name) } ? "\(node.name) has left the cluster" : nil
+        }
     }
 
     /// Why the other end does not pass for the member `name` of this cluster; without a name, for any member.

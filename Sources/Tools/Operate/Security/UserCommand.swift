@@ -37,25 +37,23 @@ struct UserCommand: ParsableCommand {
             if let problem = Accounts.problem(ofName: name) { throw ValidationError(problem) }
         }
 
-        /// Makes the change, prints its result, and has every member take it up.
+        /// Makes the change, and prints its result and the members that lack it.
         /// - Parameter drawn: a password that this command has drawn, and must show.
         func change(
             _ method: HTTPMethod, _ part: String = "", _ body: (any Encodable & Sendable)? = nil, drawn: String? = nil
         ) async throws {
-            let known = try cluster.find()
-            // Before the change, which may end this command's own login.
-            let members = try await known.members()
             let user: UserDescription
             do {
-                user = try await AdminClient(cluster: known, timeout: .seconds(30))
+                user = try await AdminClient(cluster: cluster.find(), timeout: .seconds(30))
                     .send(method, "/admin/users/\(AdminClient.encoded(name))\(part)", body, as: UserDescription.self)
             } catch let refused as RefusedChange {
                 throw refused.failure
             }
             try show(user, isRemoved: method == .DELETE && part.isEmpty, drawn: drawn)
-            for name in await Self.unconfirmed(members) {
+            for name in user.unconfirmed ?? [] {
                 Output.error.line(
-                    "\(name) has not confirmed the change; it takes it up within a second of reaching a quorum")
+                    "\(name) has not confirmed the change, and may accept the former logins and roles until it reaches "
+                        + "a member that has it")
             }
         }
 
@@ -65,29 +63,16 @@ struct UserCommand: ParsableCommand {
                 let grants: [Grant]
                 let password: String?
                 let token: String?
+                let unconfirmed: [String]?
             }
             guard !json else {
-                let shown = Shown(name: name, grants: user.grants, password: drawn, token: user.token)
+                let shown = Shown(
+                    name: name, grants: user.grants, password: drawn, token: user.token, unconfirmed: user.unconfirmed)
                 return Output.standard.line(try JSONText.of(shown))
             }
             Output.standard.line("\(name): \(isRemoved ? "removed" : user.grantsText)")
             if let drawn { Output.standard.line("password: \(drawn)") }
             if let token = user.token { Output.standard.line("token: \(token)") }
-        }
-
-        /// A node that lists the users reads them anew. One that refuses this command's login has the change that ended it.
-        private static func unconfirmed(_ members: [(name: String, node: KnownCluster)]) async -> [String] {
-            await withTaskGroup(of: String?.self) { group in
-                for (name, node) in members {
-                    group.addTask {
-                        guard let endpoint = node.nodes[0].http else { return name }
-                        let call = HTTPCall(
-                            endpoint: endpoint, path: "/admin/users", timeout: .seconds(3), security: node.security)
-                        return [200, 401].contains(try? await call.perform().status) ? nil : name
-                    }
-                }
-                return await group.reduce(into: []) { if let name = $1 { $0.append(name) } }.sorted()
-            }
         }
     }
 

@@ -133,7 +133,7 @@ extension KnownCluster {
     }
 
     /// Every member by itself.
-    package func members() async throws -> [(name: String, node: KnownCluster)] {
+    private func members() async throws -> [(name: String, node: KnownCluster)] {
         try await layout().members.map { member in
             var one = self
             (one.nodes, one.isChosen) = ([KnownNode(name: member.name, http: try Endpoint.parse(member.http))], false)
