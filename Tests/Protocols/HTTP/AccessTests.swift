@@ -3,6 +3,7 @@
 import CoterieAccess
 import CoterieFakeNode
 import CoterieGateway
+import CoterieRing
 import CoterieWire
 import Foundation
 import HTTPTypes
