@@ -1,7 +1,7 @@
 // Replaces a whole key in one atomic step. A collection that is too large for one request is first built as a draft, which no reader finds.
 //
 // What must hold: **the key has its former value or the whole new one.** A write that is begun again makes another draft. A request of the
-// earlier try may still be on its way, so the one step that changes the key is tied to the version that the key had just before it.
+// earlier try may still be on its way, so the steps that begin and publish a draft are tied to the key's version just before them.
 
 import CoteriePrimitives
 import CoterieRedisCommands
@@ -18,9 +18,7 @@ extension RemoteKey {
             try await run(.store(value), isWrite: true)
             return
         }
-        guard let answer = try await run(.draft(.begin(parts[0])), isWrite: true)?.first else {
-            throw RedisKeyFault.unexpected
-        }
+        guard let answer = try await runOnce(.draft(.begin(parts[0]))).first else { throw RedisKeyFault.unexpected }
         let draft = UInt64(truncatingIfNeeded: try answer.number())
         do {
             for part in parts.dropFirst() { try await run(.draft(.add(part, to: draft)), isWrite: true) }
@@ -33,9 +31,10 @@ extension RemoteKey {
     }
 
     /// A write that takes no effect if it arrives after a later one.
-    private func runOnce(_ task: RedisProcedure.Task) async throws {
+    @discardableResult
+    private func runOnce(_ task: RedisProcedure.Task) async throws -> [RESPValue] {
         for attempt in 0 ..< Self.attempts {
-            if try await run(task, isWrite: true, at: version()) != nil { return }
+            if let replies = try await run(task, isWrite: true, at: version()) { return replies }
             try await Task.sleep(for: .milliseconds(10 * attempt))
         }
         throw RedisKeyFault("it was not replaced, because it keeps changing: pause its clients")

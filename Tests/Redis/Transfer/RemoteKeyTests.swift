@@ -93,7 +93,7 @@ private func content(_ kind: CollectionKind, _ count: Int) -> RedisValue.Content
         var found: [Bool] = []
         holder.before = { _, _, _ in
             // Each step comes in time, although all together take long.
-            try holder.collect(afterSeconds: 100)
+            try holder.collect(afterSeconds: 50)
             found.append(try holder.value() == former)
         }
         try await holder.key.replace(with: value)
@@ -106,7 +106,7 @@ private func content(_ kind: CollectionKind, _ count: Int) -> RedisValue.Content
     }
 
     /// - Parameter isKilled: no later request arrives either.
-    @Test(arguments: 2 ... 6, [false, true])
+    @Test(arguments: 2 ... 7, [false, true])
     func aFailedWriteLeavesTheFormerValueAndNothingElse(failing: Int, isKilled: Bool) async throws {
         let holder = try holderOfFormerValue()
         let pages = holder.storedPages
@@ -140,7 +140,7 @@ private func content(_ kind: CollectionKind, _ count: Int) -> RedisValue.Content
         #expect(isWhole)
     }
 
-    @Test(arguments: 2 ... 6) func ofTwoWritersTheLastToFinishWins(interrupted: Int) async throws {
+    @Test(arguments: 2 ... 7) func ofTwoWritersTheLastToFinishWins(interrupted: Int) async throws {
         let holder = MemoryHolder()
         let (inner, outer) = (RedisValue(content(.hash, 300)), RedisValue(content(.hash, 400)))
         var key = RemoteKey(name: holder.key.name) { procedure, isWrite in
