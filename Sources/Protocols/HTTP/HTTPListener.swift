@@ -101,11 +101,7 @@ public struct HTTPListener: Sendable {
         let port: Int
         do {
             port = try await listener.listen(host: bind.host, port: bind.port, on: group, limits: service.limits) {
-                loop in
-                let turns = YieldQueue(on: loop)
-                return {
-                    try HTTPConnection(on: $0, service: service, logins: logins(of: $0, service.tasks), turns: turns)
-                }
+                sessions(of: service, on: $0)
             }
         } catch {
             throw HTTPListenError(bind: bind, error)
@@ -125,6 +121,16 @@ public struct HTTPListener: Sendable {
             await listener.stop(within: timeout)
             await service.tasks.wait(until: deadline)
         }.value
+    }
+
+    /// Makes the connections of one event loop, without a port.
+    package func sessions(on loop: any EventLoop) -> ClientListener.SessionMaker {
+        sessions(of: .init(settings: settings, limits: gateway.limits, tracer: tracer, logger: logger), on: loop)
+    }
+
+    private func sessions(of service: HTTPConnection.Service, on loop: any EventLoop) -> ClientListener.SessionMaker {
+        let turns = YieldQueue(on: loop)
+        return { try HTTPConnection(on: $0, service: service, logins: logins(of: $0, service.tasks), turns: turns) }
     }
 
     /// Puts a new connection under guard, if the node has credentials.

@@ -52,13 +52,19 @@ public struct RiakListener: Sendable {
     ) async throws(ListenError) {
         let held = ByteBudget(limit: limits.maxHeldBytes)
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
-            let roster = Roster(node: node(loop), on: loop)
-            return { channel in
-                let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "riak"), on: loop)
-                let conversation = RiakProtocol(
-                    node: gateway, drawName: { base62(UInt128.random(in: .min ... .max)) })
-                return RiakHandler(conversation, roster: roster, settings: settings, held: held, logger: logger).session
-            }
+            sessions(of: node(loop), on: loop, held: held)
+        }
+    }
+
+    /// Makes the sessions of one event loop.
+    package func sessions(
+        of node: any NodeGateway, on loop: any EventLoop, held: ByteBudget
+    ) -> ClientListener.SessionMaker {
+        let roster = Roster(node: node, on: loop)
+        return { channel in
+            let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "riak"), on: loop)
+            let conversation = RiakProtocol(node: gateway, drawName: { base62(UInt128.random(in: .min ... .max)) })
+            return RiakHandler(conversation, roster: roster, settings: settings, held: held, logger: logger).session
         }
     }
 

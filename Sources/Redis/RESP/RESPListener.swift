@@ -88,13 +88,7 @@ public struct RESPListener: Sendable {
     ) async throws(ListenError) {
         let held = ByteBudget(limit: limits.maxHeldBytes)
         var shared: [ObjectIdentifier: (roster: Roster, state: LoopState)] = [:]
-        for loop in loops.makeIterator() {
-            let roster = Roster(node: node(loop), on: loop)
-            let state = LoopState(settings: settings, pace: LoopPace(limit: settings.scripts.time, on: loop))
-            state.answerServerTopics(of: roster.node, statistics)
-            roster.node.receiveBroadcasts(state.receive)
-            shared[ObjectIdentifier(loop)] = (roster, state)
-        }
+        for loop in loops.makeIterator() { shared[ObjectIdentifier(loop)] = prepare(loop, for: node(loop)) }
         let open: Opening = { [shared] (port, isForCluster) throws(ListenError) in
             try await listener.listen(host: host, port: port, on: loops, limits: limits) { loop in
                 guard let (roster, state) = shared[ObjectIdentifier(loop)] else { preconditionFailure("a loop is new") }
@@ -106,6 +100,22 @@ public struct RESPListener: Sendable {
             statistics.clusterPort.store(try await openClusterPort(avoiding: reserved, open), ordering: .relaxed)
         }
         statistics.isListening.store(true, ordering: .relaxed)
+    }
+
+    /// Makes the sessions of one event loop, without a port.
+    package func sessions(
+        of node: any NodeGateway, on loop: any EventLoop, held: ByteBudget
+    ) -> ClientListener.SessionMaker {
+        let (roster, state) = prepare(loop, for: node)
+        return { try session(on: $0, roster, state, held, isClusterClient: false) }
+    }
+
+    private func prepare(_ loop: any EventLoop, for node: any NodeGateway) -> (roster: Roster, state: LoopState) {
+        let roster = Roster(node: node, on: loop)
+        let state = LoopState(settings: settings, pace: LoopPace(limit: settings.scripts.time, on: loop))
+        state.answerServerTopics(of: roster.node, statistics)
+        roster.node.receiveBroadcasts(state.receive)
+        return (roster, state)
     }
 
     /// Returns the port, which is a free one where 0 was asked for.

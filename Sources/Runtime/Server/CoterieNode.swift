@@ -8,7 +8,6 @@ import CoteriePrimitives
 import CoterieRESP
 import CoterieNodeMachine
 import CoterieRing
-import CoterieScripting
 import CoterieStorage
 import CoterieTransport
 import CoterieWire
@@ -107,44 +106,21 @@ public final class CoterieNode: Sendable {
         for note in layout.moves.isEmpty ? layout.placementNotes : [] {
             logger.warning("placement", metadata: ["note": "\(note)"])
         }
-        let phase = NodeMachine.Configuration.phase(of: member.number)
-        store.log?.staggerCheckpoints(phase: phase)
-        var configuration = NodeMachine.Configuration(
-            member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
-            limits: settings.limits, types: settings.types,
-            storeIsDoubtful: store.isDoubtful || settings.isRestored,
-            clocks: store.knowledge, phase: phase,
-            linger: settings.transport.patience, addresses: settings.mayMove ? member.addresses : nil)
-        configuration.scripts = LuaEngine(limits: settings.resp.scripts)
-        configuration.pace = LoopPace(limit: settings.resp.scripts.time, on: eventLoop)
-        configuration.positions = .followingClock
-        let machine = NodeMachine(configuration, engine: store.engine)
-        if let owner = machine.foreignStoreOwner {
-            try? await group.shutdownGracefully()
-            throw NodeStartError.otherMember(directory: settings.dataDirectory, owner: owner, name: member.name)
-        }
-        let lanes = DiskLanes(
-            disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
-            readAroundBytes: settings.readAroundBytes)
         var transport = security.transport
         transport.listen = listening(at: member.peer)
-        var local = LocalMember(member, nonce: nonce)
-        local.ports = settings.protocolPorts
-        let network = Network(
-            eventLoop: eventLoop, local: local, layout: layout, limits: settings.limits,
-            settings: transport, logger: logger)
-        network.clusterID = { [weak machine] in machine?.clusterID ?? 0 }
-        let core = NodeCore(
-            eventLoop: eventLoop, member: member, machine: machine, network: network, lanes: lanes,
-            limits: settings.limits, seeds: settings.joining?.seeds ?? [],
-            commitDelay: settings.replication.durability == .fsync ? settings.commitDelay : .zero,
-            spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
+        let node: WiredNode
+        do {
+            node = try WiredNode(
+                member, of: layout, nonce: nonce, store: store, settings: settings, transport: transport,
+                control: security.control, on: eventLoop, logger: logger)
+        } catch {
+            try? await group.shutdownGracefully()
+            throw error
+        }
+        let (core, network, listeners, lanes) = (node.core, node.network, node.listeners, node.core.lanes)
         core.whenDismissed = { [self] in Task { await self.stop() } }
         // A copy from before a move starts at the former addresses, and learns of the move only from the others.
         if !settings.mayMove { core.whenPlacedElsewhere = core.whenDismissed }
-        network.gate = NativeGate(
-            node: DirectGateway(core, settings: settings), control: security.control, network: network)
-        let listeners = BinaryListeners(core: core, settings: settings, control: security.control, logger: logger)
         do {
             try await serve(core, network, listeners, security)
         } catch {

@@ -127,7 +127,7 @@ final class DiskLanes: @unchecked Sendable {
         }
     }
 
-    private func pool(of lane: DiskWork.Lane) -> NIOThreadPool {
+    func pool(of lane: DiskWork.Lane) -> NIOThreadPool {
         switch lane {
         case .write: write
         case .sync: sync

@@ -20,15 +20,26 @@ extension Network {
         peer.state = .dialling
         let address = peer.nextAddress(configured: settings.configuredPeers[peer.member.name])
         connect(to: address, on: eventLoop, settings: settings) {
-            let connection = Connection(side: .dialled, owner: self, tick: self.tick, settings: self.settings)
-            connection.identity = .greeting(peer)
-            return connection
+            self.connection(greeting: peer)
         }
         .assumeIsolated()
         .whenFailure { error in
             guard case .dialling = peer.state else { return }
             self.dialEnded(peer, .notConnected("\(address): \(DialFailure.text(error))"))
         }
+    }
+
+    /// Reaches a member over a plain channel of the caller's.
+    package func dial(_ member: MemberNumber, over channel: any Channel) throws {
+        guard let peer = peers[member], peer.weDial else { preconditionFailure("\(member) is not dialled from here") }
+        peer.state = .dialling
+        try channel.pipeline.syncOperations.addHandler(connection(greeting: peer))
+    }
+
+    private func connection(greeting peer: Peer) -> Connection {
+        let connection = Connection(side: .dialled, owner: self, tick: tick, settings: settings)
+        connection.identity = .greeting(peer)
+        return connection
     }
 
     /// A member that is not connected may be at another address than the layout's. This grants nothing: whoever answers there has

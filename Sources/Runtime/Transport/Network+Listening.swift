@@ -15,7 +15,6 @@ extension Network {
         guard let wanted = settings.listen ?? layout.member(local.number)?.peer else {
             preconditionFailure("\(local.number) is not in the layout")
         }
-        let settings = settings
         return ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 1_024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -26,14 +25,7 @@ extension Network {
             // This listener refuses on its own event loop, before it accepts more: it needs only the back-off.
             .limitingAccepts(to: Int(Int32.max))
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try settings.prepareChannel?(channel, .accepted)
-                    let connection = Connection(side: .accepted, owner: self, tick: self.tick, settings: settings)
-                    connection.connectionGuard = try settings.tls.map {
-                        try ConnectionGuard(guarding: channel, tls: $0, servesPeers: true, refusals: self.refusals)
-                    }
-                    try channel.pipeline.syncOperations.addHandler(connection)
-                }
+                channel.eventLoop.makeCompletedFuture { try self.prepare(accepted: channel) }
             }
             .bind(host: wanted.host, port: wanted.port)
             .flatMapErrorThrowing { throw ListenError(host: wanted.host, port: wanted.port, $0) }
@@ -41,6 +33,16 @@ extension Network {
                 self.listener = channel
                 return self.endpoint(of: channel)
             }
+    }
+
+    /// Adds the handlers of an inbound connection.
+    package func prepare(accepted channel: any Channel) throws {
+        try settings.prepareChannel?(channel, .accepted)
+        let connection = Connection(side: .accepted, owner: self, tick: tick, settings: settings)
+        connection.connectionGuard = try settings.tls.map {
+            try ConnectionGuard(guarding: channel, tls: $0, servesPeers: true, refusals: refusals)
+        }
+        try channel.pipeline.syncOperations.addHandler(connection)
     }
 
     func endpoint(of channel: any Channel) -> Endpoint {

@@ -72,15 +72,20 @@ public final class Network: @unchecked Sendable {
     /// `shutdown`.
     /// - Returns: where it listens; fails with `ListenError`.
     public func start(receiver: any NetworkReceiver) -> EventLoopFuture<Endpoint> {
-        eventLoop.preconditionInEventLoop()
-        precondition(self.receiver == nil, "started twice")
-        self.receiver = receiver
-        tick.whenTouched = { receiver.tickEnded() }
+        attach(receiver)
         let bound = listener.map { eventLoop.makeSucceededFuture(endpoint(of: $0)) } ?? listen()
         return bound.map { endpoint in
             for peer in self.sortedPeers { self.dial(peer) }
             return endpoint
         }
+    }
+
+    /// `start` without listening and dialling.
+    package func attach(_ receiver: any NetworkReceiver) {
+        eventLoop.preconditionInEventLoop()
+        precondition(self.receiver == nil, "started twice")
+        self.receiver = receiver
+        tick.whenTouched = { receiver.tickEnded() }
     }
 
     /// This node as it introduces itself now.

@@ -13,7 +13,7 @@ struct ForeignReply: Error {}
 
 extension LoadProtocol {
     /// Takes the first reply from the input. Nil while it is incomplete. Throws if the bytes are not of this protocol.
-    func readReply(from input: inout ByteBuffer) throws -> LoadReply? {
+    package func readReply(from input: inout ByteBuffer) throws -> LoadReply? {
         switch self {
         case .riak: return try Self.riakReply(&input)
         case .native: return try Self.nativeReply(&input)

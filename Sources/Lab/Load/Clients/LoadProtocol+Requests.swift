@@ -10,7 +10,7 @@ import CoterieWire
 import NIOCore
 
 extension LoadProtocol {
-    func write(_ request: ClientRequest, host: String, to output: inout ByteBuffer) {
+    package func write(_ request: ClientRequest, host: String, to output: inout ByteBuffer) {
         let value: ByteBuffer? =
             switch request.operation {
             case .get, .delete: nil

@@ -18,8 +18,8 @@ import NIOPosix
 struct BinaryListeners: Sendable {
     private let core: NodeCore
     private let settings: NodeSettings
-    private let riak: RiakListener
-    private let resp: RESPListener
+    let riak: RiakListener
+    let resp: RESPListener
     /// Nil where the node has one event loop.
     private let ownLoops: MultiThreadedEventLoopGroup?
     /// HTTP's connections run here too.
@@ -56,7 +56,7 @@ struct BinaryListeners: Sendable {
         }
     }
 
-    private func gateway(_ speaking: ClientProtocol, on loop: any EventLoop) -> any NodeGateway {
+    func gateway(_ speaking: ClientProtocol, on loop: any EventLoop) -> any NodeGateway {
         ownLoops == nil
             ? DirectGateway(core, settings: settings, speaking: speaking)
             : RelayedGateway(core, settings: settings, speaking: speaking, on: loop)
