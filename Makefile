@@ -19,7 +19,7 @@
 #
 # make sim          simulated clusters under faults (FROM=n is the first seed, SEEDS=n multiplies their number)
 # make clients      third-party Riak and Redis clients, also over TLS
-# make parts        instructions, allocations and references against their budget (PARTS_FLAGS=--renew)
+# make parts        instructions, allocations, records and messages of each request, against a budget (PARTS_FLAGS=--renew)
 # make fuzz         coverage-guided fuzzers on the parsers, side by side (FUZZ_MINUTES=n, FUZZ_TARGETS="resp json"; Linux)
 # make races        real nodes under the thread sanitizer (a build of its own)
 # make soak         many hours of seeds, kills and keys, with exclusivity checks (MINUTES=n for each swarm; PART, FLAGS)
@@ -151,7 +151,7 @@ $(RUFF):
 
 lint: $(RUFF)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests
-	$(RUFF) check --no-cache . Tests/Benchmarks/bench.py Tests/Benchmarks/matrix/*.py
+	$(RUFF) check --no-cache . Tests/Benchmarks/bench.py Tests/Benchmarks/*parts.py Tests/Benchmarks/matrix/*.py
 
 format:
 	$(SWIFT) format format --in-place --recursive --parallel Package.swift Sources Tests

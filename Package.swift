@@ -122,6 +122,8 @@ let package = Package(
             providers: [.apt(["zlib1g-dev"]), .brew(["zlib"])]),
         .systemLibrary(name: "CCoteriePrefetch", path: "Sources/C/Prefetch"),
         .target(name: "CCoterieSystem", path: "Sources/C/System"),
+        // For `coterie-dev parts` alone: requests to callgrind, and clocks that stand still.
+        .target(name: "CCoterieCounting", path: "Sources/C/Counting"),
         .target(name: "CCoterieChecksum", dependencies: ["CZlib"], path: "Sources/C/Checksum"),
         // All that touches the stack of the system's Lua, whose errors must not unwind through Swift.
         .target(name: "CCoterieLua", path: "Sources/C/Lua", linkerSettings: lua + [.linkedLibrary("m")]),
@@ -352,7 +354,7 @@ let package = Package(
                 "CoterieWire", "CoterieStorage", "CoterieRedisCommands", "CoterieLoad",
                 "CoterieNodeMachine", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport",
                 "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
-                "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
+                "CoterieExperimentCommands", "CCoterieCounting", nioCore, nioPosix, argumentParser, histogram, logging,
             ], path: "Sources/Lab/Dev", swiftSettings: strict, linkerSettings: staticRuntime),
 
         // The repository's folder, and how many seeds the random tests take.

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""What parts of the store take, in instructions, allocations and counted references for each operation: `make parts`.
+"""What requests and parts of the store take for each operation, against a budget: `make parts`.
 
-Instructions are counted by valgrind, not timed: they are the same on a busy machine. The budget beside this file says how many
-each part may take; whoever makes a part dearer by more than the allowance says so by renewing it (`--renew`).
+Callgrind counts instructions and calls, and `coterie-dev parts` counts log records and messages. Nothing is timed, so
+the figures are the same on a busy machine. docs/internals/performance.md says what is counted.
 """
 
 import argparse
-import concurrent.futures
 import json
 import os
 import pathlib
@@ -16,93 +15,118 @@ import sys
 import tempfile
 
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
-# Of the budget: what compilers and libraries may differ in.
-ALLOWANCE = 0.10
+ALLOWANCE = 0.02
+# Beside the allowance: a figure near zero may differ by a few calls in a whole run, as when a table grows.
+SLACK = 0.02
 # Calls that are counted. A reference takes few instructions and much time: it is counted atomically.
-CALLS = {"allocations": "malloc|calloc|posix_memalign|aligned_alloc", "references": "swift_retain|swift_retain_n"}
-MEASURES = ("instructions", *CALLS)
+CALLS = {"allocations": "malloc|calloc|realloc|posix_memalign|aligned_alloc", "references": "swift_retain(?:_n)?"}
+# What the program prints behind a part's operations.
+TALLIES = ("records", "messages")
+MEASURES = ("instructions", *CALLS, *TALLIES)
+ADVICE = (
+    "`make parts PARTS_FLAGS=--renew` lowers figures, adds missing ones and removes former parts. "
+    "To raise a figure, edit Tests/Benchmarks/budget.json, and say why in the commit."
+)
+
+# By the part's name and the measure.
+Figures = dict[str, dict[str, float]]
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--program", required=True, help="the optimised coterie-dev")
-    parser.add_argument("--renew", action="store_true", help="write what is counted into the budget")
+    parser.add_argument("--renew", action="store_true", help="lower the budget to what is counted, and fill its gaps")
+    parser.add_argument("--only", action="append", default=[], metavar="NAME", help="only this part; may be repeated")
+    parser.add_argument("--profiles", metavar="FOLDER", help="keep each part's profile there, for callgrind_annotate")
     parser.add_argument("--json", action="store_true", help="one JSON object, for scripts")
     options = parser.parse_args()
-    counted = count(options.program)
-    budget = json.loads(BUDGET.read_text()) if BUDGET.exists() else {}
-    if options.json:
-        print(json.dumps(counted))
-    else:
-        table(counted, budget)
+    counted = count(options.program, options.only, options.profiles)
+    budget = json.loads(BUDGET.read_text())
+    print(json.dumps(counted) if options.json else table(counted, budget))
+    skipped = {name: part for name, part in budget.items() if options.only and name not in options.only}
     if options.renew:
-        BUDGET.write_text(json.dumps(counted, indent=2) + "\n")
-        return
-    too_many = [name for name, part in counted.items() if is_over(part, budget.get(name))]
-    if too_many:
-        sys.exit(
-            f"dearer than the budget allows, or not in it: {', '.join(too_many)}\n"
-            "Where that is meant, `make parts PARTS_FLAGS=--renew` writes the new figures into Tests/Benchmarks/budget.json."
-        )
+        budget = renewed(budget, counted, keeping=skipped)
+        BUDGET.write_text(json.dumps(budget, indent=2) + "\n")
+    if found := objections({name: part for name, part in budget.items() if name not in skipped}, counted):
+        sys.exit("\n".join([*found, ADVICE]))
 
 
-def is_over(part, budget):
-    if budget is None:
-        return True
-    return any(part[what] > budget[what] * (1 + ALLOWANCE) + 1 for what in MEASURES)
-
-
-def for_valgrind(coterie, scratch):
-    """A copy of the binary. Valgrind 3.19 gives up on the compiler's debugging information; the names of functions are kept."""
-    binary = f"{scratch}/coterie"
-    subprocess.run(["strip", "--strip-debug", "-o", binary, coterie], check=True)
-    return binary
-
-
-def count(coterie):
-    """Each part's measures for one operation."""
-    with tempfile.TemporaryDirectory() as scratch:
-        binary = for_valgrind(coterie, scratch)
-        listed = subprocess.run([binary, "parts", "--list"], check=True, capture_output=True, text=True)
-        parts = [line.split("\t") for line in listed.stdout.splitlines()]
-        # What comes before the loop is in both runs, and so in neither figure.
-        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            runs = {
-                name: [pool.submit(profile, binary, name, times, f"{scratch}/{place}-{times}") for times in (1, 2)]
-                for place, (_, name) in enumerate(parts)
-            }
-            return {name: difference(*(run.result() for run in runs[name]), int(operations)) for operations, name in parts}
-
-
-def difference(once, twice, operations):
-    instructions, *calls = ((more - less) / operations for more, less in zip(twice, once))
-    return {"instructions": round(instructions)} | {what: round(each, 1) for what, each in zip(CALLS, calls)}
-
-
-def profile(binary, name, times, path):
-    """Instructions of the loop, and `CALLS` of the whole run."""
-    command = [
-        "valgrind", "--tool=callgrind", "--collect-atstart=no", "--toggle-collect=*measuredPart*",
-        "--compress-strings=no", f"--callgrind-out-file={path}", binary, "parts", "--only", name,
-        "--times", str(times),
-    ]  # fmt: skip
-    # Dictionaries are seeded alike, so that two runs do the same.
-    environment = os.environ | {"SWIFT_DETERMINISTIC_HASHING": "1"}
-    run = subprocess.run(command, capture_output=True, text=True, env=environment)
-    if run.returncode != 0:
-        sys.exit(f"{' '.join(command)}\nended with {run.returncode}:\n{run.stderr[-4000:]}")
-    text = pathlib.Path(path).read_text()
-    # A call's line stands behind the name of what is called.
-    calls = (re.findall(rf"^cfn=(?:{names})\ncalls=(\d+)", text, re.MULTILINE) for names in CALLS.values())
-    return int(re.search(r"^(?:totals|summary): (\d+)", text, re.MULTILINE).group(1)), *(sum(map(int, each)) for each in calls)
-
-
-def table(counted, budget):
-    width = max(map(len, counted))
-    print(f"{'for one operation':<{width}}", *(f"{what:>13}  {'budget':>8}" for what in MEASURES))
+def objections(budget: Figures, counted: Figures) -> list[str]:
+    """A line for each reason why the counts do not pass."""
+    found = [f"{name}: has a budget, and was not counted" for name in budget if name not in counted]
     for name, part in counted.items():
         allowed = budget.get(name, {})
-        print(f"{name:<{width}}", *(f"{part[what]:>13,}  {allowed.get(what, 0):>8,}" for what in MEASURES))
+        if missing := [what for what in part if what not in allowed]:
+            found.append(f"{name}: no budget for {', '.join(missing)}")
+        for what, limit in allowed.items():
+            if what not in part:
+                found.append(f"{name}: has a budget for {what}, which were not counted")
+            elif part[what] > limit * (1 + ALLOWANCE) + SLACK:
+                found.append(f"{name}: {part[what]:,} {what} exceed the budget of {limit:,} by over {ALLOWANCE:.0%}")
+    return found
+
+
+def renewed(budget: Figures, counted: Figures, keeping: Figures) -> Figures:
+    """No figure rises. Of the parts that were not counted, only `keeping` stay."""
+    lowered = {
+        name: {what: min(figure, budget.get(name, {}).get(what, figure)) for what, figure in part.items()}
+        for name, part in counted.items()
+    }
+    parts = keeping | lowered
+    return {name: parts[name] for name in budget | counted if name in parts}
+
+
+def count(program: str, only: list[str], keep_in: str | None) -> Figures:
+    """Runs all parts in one process, which writes a profile for each."""
+    with tempfile.TemporaryDirectory() as scratch:
+        # Valgrind 3.19 gives up on the compiler's debugging information. The names of functions are kept.
+        binary = f"{scratch}/coterie-dev"
+        subprocess.run(["strip", "--strip-debug", "-o", binary, program], check=True)
+        folder = pathlib.Path(keep_in or scratch)
+        folder.mkdir(parents=True, exist_ok=True)
+        command = [
+            "valgrind", "--tool=callgrind", "--quiet", "--instr-atstart=no", "--collect-atstart=no", "--dump-instr=yes",
+            "--compress-strings=no", "--compress-pos=no", f"--callgrind-out-file={folder}/part",
+            binary, "parts", *(f"--only={name}" for name in only),
+        ]  # fmt: skip
+        # Dictionaries are seeded alike, and jemalloc heeds neither the number of processors nor the time.
+        environment = os.environ | {"SWIFT_DETERMINISTIC_HASHING": "1", "MALLOC_CONF": "narenas:1,dirty_decay_ms:-1"}
+        run = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)
+        if run.returncode != 0:
+            sys.exit(f"{' '.join(command)}\nended with {run.returncode}:\n{run.stderr[-4000:]}")
+        counted = {}
+        for number, line in enumerate(run.stdout.splitlines(), start=1):
+            name, operations, *tallies = line.split("\t")
+            sums = read_profile((folder / f"part.{number}").read_text(), name)
+            sums |= zip(TALLIES, map(int, tallies), strict=False)
+            counted[name] = {
+                what: round(total / int(operations), None if what == "instructions" else 2)
+                for what, total in sums.items()
+            }
+        return counted
+
+
+def read_profile(text: str, name: str) -> dict[str, int]:
+    total = re.search(r"^totals: ([1-9]\d*)", text, re.MULTILINE)
+    if not total or f"Client Request: {name}\n" not in text:
+        sys.exit(f"{name}: callgrind has written no counts under this name")
+    # Callgrind counts calls even while it collects nothing. How often a function's first instruction ran is right.
+    calls = {
+        what: sum(map(int, re.findall(rf"^fn=(?:{names})(?:'\d+)?\n0x\w+ \d+ (\d+)", text, re.MULTILINE)))
+        for what, names in CALLS.items()
+    }
+    return {"instructions": int(total[1])} | calls
+
+
+def table(counted: Figures, budget: Figures) -> str:
+    def cell(part: dict[str, float], what: str) -> str:
+        return f"{part[what]:,}" if what in part else "-"
+
+    rows = [["for one operation", *(title for what in MEASURES for title in (what, "budget"))]]
+    for name, part in counted.items():
+        rows.append([name, *(cell(figures, what) for what in MEASURES for figures in (part, budget.get(name, {})))])
+    first, *widths = (max(map(len, column)) for column in zip(*rows, strict=True))
+    return "\n".join("  ".join([name.ljust(first), *map(str.rjust, cells, widths)]) for name, *cells in rows)
 
 
 if __name__ == "__main__":

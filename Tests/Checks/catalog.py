@@ -126,6 +126,7 @@ def test() -> list[Check]:
     checks = [
         Check("lint", f"{MAKE_BUILT} lint", Kind.FETCHES, Build.NOTHING),
         Check("bench-harness", harness, build=Build.NOTHING),
+        Check("parts-harness", "cd Tests/Benchmarks && python3 -m unittest test_parts", build=Build.NOTHING),
         Check("runner", "cd Tests/Checks && python3 -m unittest test_run", build=Build.NOTHING),
         Check("demo", f"{MAKE_BUILT} demo"),
         Check("scenarios", f"{UNPRIVILEGED} {COTERIE} scenario run Scenarios --on processes"),

@@ -13,5 +13,19 @@ struct DevCommand: ParsableCommand {
 }
 
 @main enum Dev {
-    static func main() async { await DevCommand.runToExit() }
+    static func main() async {
+        if CommandLine.arguments.dropFirst().first == "parts" { runOnMainThread() }
+        await DevCommand.runToExit()
+    }
+
+    /// At the first `await`, Dispatch parks the main thread in `sigsuspend`, and valgrind 3.19 crashes in that call.
+    private static func runOnMainThread() -> Never {
+        do {
+            var command = try DevCommand.parseAsRoot()
+            try command.run()
+            DevCommand.exit()
+        } catch {
+            DevCommand.exit(withError: error)
+        }
+    }
 }
