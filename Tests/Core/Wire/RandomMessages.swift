@@ -264,7 +264,7 @@ struct RandomMessages {
 
     private mutating func batch() -> OrderedBatch {
         OrderedBatch(
-            id: stamp(), slot: count(), round: number(), position: number(), isExempt: flag(),
+            id: stamp(), slot: count(), round: number(), position: number(), isExempt: flag(), isSuspended: flag(),
             predecessor: maybe { $0.outline() },
             base: list { .init(key: $0.key(), context: $0.vector(), siblings: $0.count()) },
             writes: list {
@@ -277,6 +277,7 @@ struct RandomMessages {
     private mutating func acceptor() -> AcceptorRecord {
         var record = AcceptorRecord()
         (record.promised, record.stamp, record.isLost) = (maybe { $0.stamp().ballot }, maybe { $0.stamp() }, flag())
+        (record.isLossAccepted, record.isSuspended) = (flag(), flag())
         if record.stamp != nil { record.accepted = flag() ? .unapplied(batch()) : .applied(outline()) }
         return record
     }

@@ -2274,6 +2274,11 @@ nonisolated struct ProtoOrderedBatch: @unchecked Sendable {
     set {_uniqueStorage()._writes = newValue}
   }
 
+  var suspended: Bool {
+    get {_storage._suspended}
+    set {_uniqueStorage()._suspended = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated struct Base: Sendable {
@@ -2483,6 +2488,16 @@ nonisolated struct ProtoAcceptorRecord: @unchecked Sendable {
   var hasLost: Bool {_storage._lost != nil}
   /// Clears the value of `lost`. Subsequent reads from it will return its default value.
   mutating func clearLost() {_uniqueStorage()._lost = nil}
+
+  var lossAccepted: Bool {
+    get {_storage._lossAccepted}
+    set {_uniqueStorage()._lossAccepted = newValue}
+  }
+
+  var suspended: Bool {
+    get {_storage._suspended}
+    set {_uniqueStorage()._suspended = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5600,7 +5615,7 @@ nonisolated extension ProtoStamp: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ProtoOrderedBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".OrderedBatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}slot\0\u{1}round\0\u{1}position\0\u{1}exempt\0\u{1}predecessor\0\u{1}base\0\u{1}writes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}slot\0\u{1}round\0\u{1}position\0\u{1}exempt\0\u{1}predecessor\0\u{1}base\0\u{1}writes\0\u{1}suspended\0")
 
   fileprivate class _StorageClass {
     var _id: ProtoStamp? = nil
@@ -5611,6 +5626,7 @@ nonisolated extension ProtoOrderedBatch: SwiftProtobuf.Message, SwiftProtobuf._M
     var _predecessor: ProtoBatchOutline? = nil
     var _base: [ProtoOrderedBatch.Base] = []
     var _writes: [ProtoOrderedBatch.Write] = []
+    var _suspended: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5629,6 +5645,7 @@ nonisolated extension ProtoOrderedBatch: SwiftProtobuf.Message, SwiftProtobuf._M
       _predecessor = source._predecessor
       _base = source._base
       _writes = source._writes
+      _suspended = source._suspended
     }
   }
 
@@ -5655,6 +5672,7 @@ nonisolated extension ProtoOrderedBatch: SwiftProtobuf.Message, SwiftProtobuf._M
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._predecessor) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._base) }()
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._writes) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._suspended) }()
         default: break
         }
       }
@@ -5691,6 +5709,9 @@ nonisolated extension ProtoOrderedBatch: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._writes.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._writes, fieldNumber: 8)
       }
+      if _storage._suspended != false {
+        try visitor.visitSingularBoolField(value: _storage._suspended, fieldNumber: 9)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5708,6 +5729,7 @@ nonisolated extension ProtoOrderedBatch: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._predecessor != rhs_storage._predecessor {return false}
         if _storage._base != rhs_storage._base {return false}
         if _storage._writes != rhs_storage._writes {return false}
+        if _storage._suspended != rhs_storage._suspended {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5934,13 +5956,15 @@ nonisolated extension ProtoBatchOutline.Write: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension ProtoAcceptorRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AcceptorRecord"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}promised\0\u{1}stamp\0\u{1}unapplied\0\u{1}applied\0\u{1}lost\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}promised\0\u{1}stamp\0\u{1}unapplied\0\u{1}applied\0\u{1}lost\0\u{3}loss_accepted\0\u{1}suspended\0")
 
   fileprivate class _StorageClass {
     var _promised: ProtoStamp? = nil
     var _stamp: ProtoStamp? = nil
     var _accepted: ProtoAcceptorRecord.OneOf_Accepted?
     var _lost: Bool? = nil
+    var _lossAccepted: Bool = false
+    var _suspended: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5955,6 +5979,8 @@ nonisolated extension ProtoAcceptorRecord: SwiftProtobuf.Message, SwiftProtobuf.
       _stamp = source._stamp
       _accepted = source._accepted
       _lost = source._lost
+      _lossAccepted = source._lossAccepted
+      _suspended = source._suspended
     }
   }
 
@@ -6002,6 +6028,8 @@ nonisolated extension ProtoAcceptorRecord: SwiftProtobuf.Message, SwiftProtobuf.
           }
         }()
         case 5: try { try decoder.decodeSingularBoolField(value: &_storage._lost) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._lossAccepted) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._suspended) }()
         default: break
         }
       }
@@ -6034,6 +6062,12 @@ nonisolated extension ProtoAcceptorRecord: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._lost {
         try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
       } }()
+      if _storage._lossAccepted != false {
+        try visitor.visitSingularBoolField(value: _storage._lossAccepted, fieldNumber: 6)
+      }
+      if _storage._suspended != false {
+        try visitor.visitSingularBoolField(value: _storage._suspended, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6047,6 +6081,8 @@ nonisolated extension ProtoAcceptorRecord: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._stamp != rhs_storage._stamp {return false}
         if _storage._accepted != rhs_storage._accepted {return false}
         if _storage._lost != rhs_storage._lost {return false}
+        if _storage._lossAccepted != rhs_storage._lossAccepted {return false}
+        if _storage._suspended != rhs_storage._suspended {return false}
         return true
       }
       if !storagesAreEqual {return false}
