@@ -213,6 +213,10 @@ public protocol StorageEngine: AnyObject {
     /// A barrier will be asked for soon: until then a few records may wait in memory, to be written together. Advice.
     func putOffWriting()
 
+    /// The process is about to end. From now on a durable barrier also waits until the next opening could tell damage of what it
+    /// covers from an unfinished write. That takes a second fsync.
+    func prepareToStop()
+
     /// The next piece of work for the disk, if there is any to start now. Call until nil, at the end of each tick.
     func nextWork() -> DiskWork?
 
@@ -259,6 +263,7 @@ extension StorageEngine {
     public func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool { true }
     public func willHaveRoom(for bytes: Int, _ need: RoomNeed) -> Bool { false }
     public func putOffWriting() {}
+    public func prepareToStop() {}
     public func probeWritable() {}
     public func requestCheckpoint() {}
     public func tidyUp() {}

@@ -5,7 +5,8 @@
 // (Counter+Retention.swift).
 //
 // Each new entry pays for a look at a few others, at a place that its id chooses, and drops those that have expired. Under steady
-// load about one entry in `window` has expired and is still there.
+// load about one entry in `window` has expired and is still there. A ledger that gets no new entries is swept by an update of
+// its own (`IdleLedgers`).
 //
 //     payload := version (1), name, date (8 bytes), answer
 //     name := client, number, round, hash of the key (8 bytes each)
@@ -30,6 +31,13 @@ package enum OperationLedger: ReplicatedType {
             self.init(id, keyHash: key.hash(with: OperationLedger.hashKey), answer: answer, round: round)
         }
 
+        /// No answer: the update that drops what has expired when some member is in this round.
+        package static func sweep(in round: UInt64) -> Record {
+            Record(OperationID(client: 0, number: 0, round: 0), keyHash: 0, answer: ByteBuffer(), round: round)
+        }
+
+        fileprivate var isSweep: Bool { keyHash == 0 && answer.readableBytes == 0 }
+
         private init(_ id: OperationID, keyHash: UInt64, answer: ByteBuffer, round: UInt64) {
             (self.id, self.keyHash, self.answer, self.round) = (id, keyHash, answer, round)
             name = Entry.name(of: id, keyHash: keyHash)
@@ -49,7 +57,20 @@ package enum OperationLedger: ReplicatedType {
         }
     }
 
+    /// When a sweep will gain enough: at either of the two.
+    package struct NextSweep: Sendable {
+        /// By then half of the dated entries have expired, so a ledger takes few sweeps.
+        fileprivate let time: WallTime?
+        /// By then all entries that end with a round have expired.
+        package let round: UInt64?
+
+        package func isDue(at now: WallTime, round current: UInt64) -> Bool {
+            time.map { $0 <= now } == true || round.map { $0 <= current } == true
+        }
+    }
+
     package static let name = "ledger"
+    package static let ending: Record? = .sweep(in: 0)
     package static let settles = false
     package static let allowsDelete = false
     package static let type = AnyReplicatedType(Self.self)
@@ -61,7 +82,9 @@ package enum OperationLedger: ReplicatedType {
     private static let hashKey = HashKey(0, 0)
     /// How many neighbouring entries a record looks at, and how many spread ones before it is refused.
     private static let window = (usual: 16, whenFull: 512)
-    private static let datedAtOnce = 3
+    /// The most entries that a record and a sweep date, and that a sweep drops.
+    private static let datedAtOnce = (byRecord: 3, bySweep: 10)
+    private static let droppedAtOnce = 32_768
     /// A smaller ledger is not worth a round: each one shortens the time in which clients can retry.
     private static let entriesWorthARound = 64
     /// A member may be one round behind this one, and still takes the ids of the round before its own.
@@ -79,15 +102,37 @@ package enum OperationLedger: ReplicatedType {
             && object.siblings.anySatisfy(kinds: byRoundKind, by: Self.self) { Entry($0)?.date == Entry.byRound }
     }
 
+    package static func end(of object: CausalObject) -> WallTime? { object.siblings.isEmpty ? nil : .ofLedgers }
+
+    /// Nil if the ledger has no entry. O(entries × log entries).
+    package static func nextSweep(of object: CausalObject) -> NextSweep? {
+        var (ends, round) = ([Int64](), UInt64?.none)
+        for entry in object.siblings.lazy.compactMap(Entry.init) {
+            switch entry.date {
+            case Entry.byRound: round = max(round ?? 0, entry.round + closingRounds)
+            case Entry.undated: return NextSweep(time: .immediately, round: nil)
+            default: ends.append(entry.date + IDRetention.usual)
+            }
+        }
+        let time = ends.isEmpty ? nil : WallTime(milliseconds: ends.sorted()[ends.count / 2])
+        return time == nil && round == nil ? nil : NextSweep(time: time, round: round)
+    }
+
     /// `occasion.now` is 0 while no majority confirms the clock. A later record then dates the entry.
     package static func apply(
         _ record: Record, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
         guard entry(named: record.name, in: object) == nil else { return .repeated }
         let (bytes, most) = (object.memory, occasion.maxObjectBytes)
+        // An idle ledger needs no room, so its ids get their full time.
+        let isCrowded = bytes > most / 4 && !record.isSweep
         let retention =
             occasion.now.milliseconds > 0
-            ? IDRetention(isCrowded: bytes > most / 4, now: occasion.now, round: record.round) : nil
+            ? IDRetention(isCrowded: isCrowded, now: occasion.now, round: record.round) : nil
+        if record.isSweep {
+            let change = sweep(object, for: record, retention, isFull: false)
+            return change.drops.isEmpty ? .repeated : change
+        }
         let isFull = bytes > most - most / 8
         var change = sweep(object, for: record, retention, isFull: isFull)
         // Dating is a step towards room. A ledger that has filled up undated would else stay full.
@@ -97,15 +142,16 @@ package enum OperationLedger: ReplicatedType {
         return change
     }
 
-    /// Drops the expired entries among a few, and dates those that were written without a clock.
+    /// Drops the expired entries among a few, or for a sweep among all, and dates those that were written without a clock.
     private static func sweep(_ object: CausalObject, for record: Record, _ retention: IDRetention?, isFull: Bool)
         -> TypeChange
     {
         let count = object.siblings.count
-        let looks = min(count, isFull ? window.whenFull : window.usual)
+        let looks = record.isSweep ? count : min(count, isFull ? window.whenFull : window.usual)
+        let mostDated = record.isSweep ? datedAtOnce.bySweep : datedAtOnce.byRecord
         let start = Int(record.name.withUnsafeReadableBytes { stableHash($0, key: hashKey) } >> 2)
         var change = TypeChange()
-        for look in 0 ..< looks {
+        for look in 0 ..< looks where change.drops.count < droppedAtOnce {
             let sibling = object.siblings[(start + (isFull ? look * count / looks : look)) % count]
             guard let entry = Entry(sibling) else { continue }
             switch entry.date {
@@ -114,7 +160,7 @@ package enum OperationLedger: ReplicatedType {
                     change.drops.append(sibling.dot)
                 }
             case Entry.undated:
-                guard let now = retention?.now, change.payloads.count < datedAtOnce else { continue }
+                guard let now = retention?.now, change.payloads.count < mostDated else { continue }
                 change.drops.append(sibling.dot)
                 change.payloads.append(Entry.payload(name: entry.name, date: now.milliseconds, answer: entry.answer))
             default:
@@ -141,6 +187,11 @@ package enum OperationLedger: ReplicatedType {
         object.siblings.candidates(names: [Label.Name(name)], by: Self.self).lazy.compactMap(Entry.init)
             .first { $0.name == name }
     }
+}
+
+extension WallTime {
+    /// Stands for the end of a ledger with entries. Only a look at all of them tells the real one (`OperationLedger.nextSweep`).
+    package static var ofLedgers: WallTime { WallTime(milliseconds: 2) }
 }
 
 /// One remembered answer.

@@ -5,6 +5,7 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
 import CoterieTypes
+import NIOCore
 
 /// The layout, the peers, the round and the time, as control publishes them.
 @usableFromInline package final class ClusterView {
@@ -57,6 +58,12 @@ import CoterieTypes
     package func rule(of key: ObjectKey) -> TypeRule {
         if key.isReserved { return .typed(key.isPage ? StoredPage.type : OperationLedger.type) }
         return layout.typeIndex(of: key).map { rules[$0] } ?? .siblings
+    }
+
+    /// See `TypeRule.removal`. A ledger's entries also expire by rounds.
+    package func removal(of key: ObjectKey) -> ByteBuffer? {
+        guard key.isReserved, !key.isPage else { return rule(of: key).removal }
+        return OperationLedger.Record.sweep(in: rounds.current).canonicalBytes()
     }
 
     package func owners(of group: Group) -> [MemberNumber] { layout.preferenceList(for: group).primaries }

@@ -112,7 +112,9 @@ final class Admission: NodePart {
         }
         if view.newestToldEpoch > layout.epoch { try checkDiskForLayout() }
         try checkSizes(request)
-        if request.key.isReserved {
+        // Only a member sweeps a ledger: a client's request is refused at its first node.
+        let isReserved = request.key.isReserved
+        if isReserved, member == nil || request.key.isPage {
             throw Failure(.badRequest, "the bucket's name is reserved for the store's own keys")
         }
         guard let place = layout.typeIndex(of: request.key) else {
@@ -121,7 +123,7 @@ final class Admission: NodePart {
                 .unknownBucketType, "there is no bucket type '\(String(buffer: request.key.type))'; there are: \(known)"
             )
         }
-        let (type, rule) = (layout.bucketTypes[place], view.rules[place])
+        let (type, rule) = (layout.bucketTypes[place], isReserved ? view.rule(of: request.key) : view.rules[place])
         let traits = try rule.check(request.operation)
         if let ttl = request.options.ttl { try rule.check(ttl) }
         if let procedure = request.options.procedure { try check(procedure, of: request, rule) }

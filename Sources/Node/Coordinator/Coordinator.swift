@@ -181,12 +181,13 @@ package final class Coordinator: NodePart {
     private func expire(
         _ kept: KeptKey, isUrgent: Bool, by procedure: ByteBuffer? = nil, _ now: Now, _ effects: inout Effects
     ) {
-        guard view.owns(kept.group), let operation = view.rule(of: kept.key).removal
+        guard view.owns(kept.group), let operation = view.removal(of: kept.key)
         else { return isUrgent ? () : events.append(.expiryEnded) }
         var request = ClientRequest(key: kept.key, operation: .update(operation, context: nil, id: nil))
         if isUrgent || omits(.orderedExpiry) { request.options.ordered = .off }
         if let procedure { (request.options.procedure, request.options.ordered) = (Procedure(procedure), .all) }
-        guard let (plan, rule) = try? admission.plan(&request) else {
+        if kept.key.isReserved { request.options.ordered = .all }
+        guard let (plan, rule) = try? admission.plan(&request, forwardedBy: me) else {
             return isUrgent ? () : events.append(.expiryEnded)
         }
         let coordination = Coordination(

@@ -22,6 +22,7 @@ enum RepairLoad {
     case tombstone(Tombstone)
     case handedBack
     case leftovers
+    case ledger
     case walk
     case purge
     case listing(ListingWalk)
@@ -102,7 +103,7 @@ final class RepairContext {
         case .scanned:
             let count = scannedLoads[group, default: 0] + step
             scannedLoads[group] = count > 0 ? count : nil
-        case .tombstone, .handedBack, .leftovers: reclaimLoads += step
+        case .tombstone, .handedBack, .leftovers, .ledger: reclaimLoads += step
         default: break
         }
     }

@@ -283,6 +283,8 @@ package final class RepairMachine: NodePart {
         case .leftovers:
             reclaimer.expiry.collect(
                 KeptKey(group: group, key: key), replica.store.interpret(result, key, &effects), now)
+        case .ledger:
+            reclaimer.expiry.sweep(KeptKey(group: group, key: key), replica.store.interpret(result, key, &effects), now)
         case .purge: reclaimer.purge.loaded(result, of: key, group, isOvertaken: isOvertaken, &effects)
         case .walk: reclaimer.walkLoaded(result, of: key, group, now, &effects)
         }

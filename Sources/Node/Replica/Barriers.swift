@@ -126,7 +126,9 @@ package final class Barriers: NodePart {
     package func request() { add(.nothing, strength(forcedDurable: false)) }
 
     func takeLast() {
-        if !exchange(&hasTakenLast, with: true) { add(.stopped, .durable) }
+        guard !exchange(&hasTakenLast, with: true) else { return }
+        store.engine.prepareToStop()
+        add(.stopped, .durable)
     }
 
     // MARK: Taking barriers

@@ -20,6 +20,7 @@ package final class Replica: NodePart {
     package let barriers: Barriers
     package let state: ServiceState
     package let disk: DiskHealth
+    package let indexQuota: IndexQuota
     package let hints: HintStore
     package let retirement: Retirement
     package let merger: Merger
@@ -40,6 +41,7 @@ package final class Replica: NodePart {
         state = ServiceState(view, events, store, barriers, isDoubtful: isDoubtful)
         acceptors = AcceptorRecords(view, store)
         disk = DiskHealth(view, store, barriers, acceptors)
+        indexQuota = IndexQuota(view, clocks)
         acknowledger = Acknowledger(view, events, store, barriers, state, disk)
         hints = HintStore(view, events, store, barriers, state, disk, acknowledger)
         retirement = Retirement(view, store)
@@ -218,6 +220,7 @@ package final class Replica: NodePart {
             reader.answer(fetch, .refused(.wrongEpoch), member, &effects)
         case .fetch(let fetch, let member): reader.answer(fetch, from: result, member, &effects)
         case .inspect(let token): reader.inspected(result, entry.group, entry.key, for: token, &effects)
+        case .emptyPages: store.removeEmptyPages(result, entry.group, entry.key)
         case .token(let token, _):
             events.append(.loaded(token, entry.group, entry.key, result, isOvertaken: isOvertaken))
         }

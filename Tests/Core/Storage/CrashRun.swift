@@ -127,6 +127,8 @@ struct CrashRun {
         case 10 where plan.faults.capacity != nil && generator.chance(1, in: 4):
             disk.faults.capacity = generator.chance(1, in: 2) ? nil : plan.faults.capacity
             engine.probeWritable()
+        case 11 where generator.chance(1, in: 2): engine.tidyUp()
+        case 12 where generator.chance(1, in: 20): engine.prepareToStop()
         default:
             while let work = engine.nextWork() { waiting.append(work) }
             if generator.chance(1, in: 40) { engine.checkInvariants() }

@@ -79,6 +79,9 @@ import Testing
         let disk = try goldenStore()
         let engine = try LogEngine.open(disk: disk, settings: .still)
         engine.requestCheckpoint()
+        // The snapshot is taken before the opening's copy gets its mark.
+        var events: [StorageEvent] = []
+        for work in Array(AnyIterator(engine.nextWork)) { engine.complete(work.perform(on: disk), into: &events) }
         engine.settle(on: disk)
         #expect(hex(try #require(disk.content(of: "index.checkpoint"))) == goldenCheckpoint)
     }
@@ -86,6 +89,8 @@ import Testing
     @Test func aCheckpointIsReadAsItAlwaysWas() throws {
         let disk = try goldenStore()
         try LogEngine.open(disk: disk, settings: .still).settle(on: disk)
+        // The log ends at the checkpoint's position, without the mark behind the opening's copy.
+        try disk.truncate("0000000002.log", to: 0x37)
         disk.place(bytes(hex: goldenCheckpoint), in: "index.checkpoint")
         let engine = try LogEngine.open(disk: disk, settings: .still)
         #expect(engine.openingReport.usedCheckpoint)

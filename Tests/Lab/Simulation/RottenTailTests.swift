@@ -120,6 +120,17 @@ import Testing
         #expect(cluster.voters.values.allSatisfy { $0.machine.layout.epoch == next.epoch })
     }
 
+    @Test(arguments: [Durability.fsync, .os])
+    func aNodeThatHasStoppedRemembersItsLastWriteOrKnowsThatItHasForgotten(durability: Durability) throws {
+        let cluster = try Cluster(durability: durability)
+        try cluster.settle()
+        let voter = try #require(cluster.voters[MemberNumber(1)])
+        try voter.engine.apply(Batch(metadata: [MetadataChange(name: "last", value: ByteBuffer(string: "word"))]))
+        cluster.feed(.stop, to: voter.member)
+        try cluster.settle()
+        #expect(try placesOfSilentLoss(of: "last", voter).isEmpty)
+    }
+
     /// A new owner's fence falls at the former one's first word under the version: that one must not serve under the older one again.
     @Test(arguments: [Durability.fsync, .os])
     func aMemberRemembersTheLayoutUnderWhichItHasSpokenOrKnowsThatItHasForgotten(durability: Durability) throws {

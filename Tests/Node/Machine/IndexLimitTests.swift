@@ -57,6 +57,38 @@ import Testing
         #expect(cluster.status(1).exchange.indexedEvents == 20)
     }
 
+    /// Writes of long keys at the first node, in one tick. 1,100 of them take more than the least quota.
+    private func fill(_ cluster: TestCluster) -> [String] {
+        let names = (0 ..< 1_100).map { "\($0)" + String(repeating: "k", count: 990) }
+        let tokens = cluster.ask(1, names.map { put($0, "v") { $0.w = .one } })
+        cluster.pass(.seconds(15))
+        #expect(tokens.allSatisfy { cluster.reply($0)?.isStored == true })
+        return names
+    }
+
+    @Test(arguments: [false, true]) func aLoneOwnerRefusesWritesAtItsQuota(othersAreConnected: Bool) throws {
+        let cluster = try cluster(room: 1 << 20)
+        for node in 2 ... 3 { if othersAreConnected { cluster[node].diskHangs = true } else { cluster.kill(node) } }
+        let names = fill(cluster)
+        let failure = cluster.call(1, put(names[0], "w") { $0.w = .one }).result.failure
+        #expect(failure?.code == .insufficientReplicas && failure?.outcome == .notApplied)
+        #expect(failure?.message.contains("replication.maxIndexBytes") == true)
+        #expect(cluster.status(1).exchange.indexedEvents == 1_100)
+        #expect(cluster.status(1).waiting.contains { $0.why.contains("replication.maxIndexBytes") })
+        #expect(cluster.call(1, get(names[0]) { $0.r = .one }).object?.values == ["v"])
+        if othersAreConnected { cluster[2].diskHangs = false } else { cluster.restart(2) }
+        cluster.pass(.seconds(5))
+        #expect(cluster.call(1, put(names[0], "w")).isStored)
+        #expect(!cluster.status(1).waiting.contains { $0.why.contains("replication.maxIndexBytes") })
+    }
+
+    @Test(arguments: [1, 2]) func noQuotaHoldsWhereAllOwnersAreThere(owners: Int) throws {
+        var settings = ReplicationSettings.fastRounds()
+        settings.maxIndexBytes = 0
+        let cluster = try TestCluster(nodes: owners, replicas: owners, settings: settings)
+        #expect(cluster.call(1, put(fill(cluster)[0], "w")).isStored)
+    }
+
     /// The first two owners change "k" and forget the event; the third hears of it, and does not get it.
     private func outrunTheThird(_ cluster: TestCluster, _ change: () -> Void) {
         _ = cluster.call(1, put("k", "old") { $0.w = .all })

@@ -80,6 +80,63 @@ import Testing
         #expect(count(cluster) == 7)
     }
 
+    /// Ordered puts of one key, each with an id of this round. Returns the last one.
+    private func fillLedger(_ cluster: TestCluster, _ count: UInt64, round: UInt64) -> ClientRequest {
+        var request = put("k", "v", type: "lww")
+        for number in 1 ... count {
+            request.options.operationID = OperationID(client: 5, number: number, round: round)
+            #expect(cluster.call(1, request).receipt.isOrdered)
+        }
+        cluster.settle()
+        return request
+    }
+
+    /// How many nodes store the ledger of the request's key.
+    private func ledgers(_ cluster: TestCluster, of request: ClientRequest) -> Int {
+        let (ledger, group) = (cluster.layout.ledgerKey(for: request.key), cluster.layout.group(for: request.key, n: 3))
+        return (1 ... 3).count { cluster[$0].engine.keys(in: group, from: ledger.bytes, limit: 1) == [ledger.bytes] }
+    }
+
+    @Test(arguments: [false, true]) func anIdleLedgerGoesAndTheClusterRests(afterRestart: Bool) throws {
+        let cluster = try cluster { settings, _ in settings.roundInterval = ReplicationSettings().roundInterval }
+        let request = fillLedger(cluster, 100, round: cluster.reclaim(1).round)
+        for node in 1 ... 3 where afterRestart {
+            cluster.restart(node)
+            cluster[node].engine.readsAreSlow = true
+        }
+        cluster.pass(.seconds(30))
+        #expect(ledgers(cluster, of: request) == 3 && cluster.call(2, request).isStored)
+        var sweep = request
+        sweep.key = cluster.layout.ledgerKey(for: request.key)
+        sweep.operation = .update(OperationLedger.Record.sweep(in: 99).canonicalBytes(), context: nil, id: nil)
+        #expect(cluster.call(2, sweep).result.failure?.code == .badRequest, "no client sweeps")
+        cluster.pass(.seconds(120))
+        #expect(ledgers(cluster, of: request) == 0)
+        #expect(cluster.call(2, request).result.failure?.code == .operationTooOld)
+        let round = cluster.reclaim(1).round
+        cluster.pass(.seconds(130))
+        #expect(cluster.reclaim(1).round == round)
+        #expect((1 ... 3).reduce(0) { $0 + cluster[$1].machine.counters.endings } == 1)
+    }
+
+    @Test func anIdleLedgerKeepsMadeUpIDsForADay() throws {
+        let cluster = try cluster()
+        let request = fillLedger(cluster, 3, round: 0)
+        for (hours, expected) in [(23, 3), (24, 0)] {
+            for member in cluster.numbers { cluster.skews[member] = .seconds(3_600) * Int64(hours) }
+            cluster.pass(.seconds(100))
+            #expect(ledgers(cluster, of: request) == expected)
+        }
+    }
+
+    @Test func aFewIDsAreNotWorthARound() throws {
+        let cluster = try cluster()
+        let round = cluster.reclaim(1).round
+        let request = fillLedger(cluster, 3, round: round)
+        cluster.pass(.seconds(130))
+        #expect(ledgers(cluster, of: request) == 3 && cluster.reclaim(1).round == round)
+    }
+
     @Test func theLedgerLiesWithItsKeysAndIsNotListed() throws {
         let cluster = try cluster()
         for name in (0 ..< 40).map({ "k\($0)" }) {

@@ -27,10 +27,10 @@ private func read(_ part: CollectionPart, type: String = "sets", r: Quorum = .al
 private func only(_ number: Int) -> CollectionPart { .entries(HashRanges(names: [element(number)])) }
 
 extension TestCluster {
-    /// A set of so many elements that no node keeps in memory.
-    fileprivate static func withSet(of size: Int, nodes: Int = 3) throws -> TestCluster {
+    /// A set of so many elements that no node keeps in memory, unless `isCached`.
+    fileprivate static func withSet(of size: Int, nodes: Int = 3, isCached: Bool = false) throws -> TestCluster {
         var settings = ReplicationSettings()
-        settings.knownObjectBytes = 0
+        if !isCached { settings.knownObjectBytes = 0 }
         let cluster = try TestCluster(nodes: nodes, settings: settings)
         for start in stride(from: 0, to: size, by: 500) {
             #expect(cluster.call(1, add(start ..< start + 500)).isStored)
@@ -144,6 +144,25 @@ extension TestCluster {
             #expect(cluster.call(1, remove(start ..< start + 100)).isStored && cluster.count() == 400 - start)
         }
         #expect(cluster.holds(0) && (1 ... 3).allSatisfy { cluster.pages($0) == nil })
+    }
+
+    /// Beside the pages with entries, only the first and the last one stay.
+    @Test(arguments: [(5, false, false), (5, true, false), (495, true, false), (5, false, true), (495, false, true)])
+    func emptiedPagesGoWithTheirLastEntry(atOnce: Int, readsAreSlow: Bool, isCached: Bool) throws {
+        let cluster = try TestCluster.withSet(of: 500, isCached: isCached)
+        for node in 1 ... 3 { cluster[node].engine.readsAreSlow = readsAreSlow }
+        try #require(cluster.pages(1)?.keys.count ?? 0 > 8)
+        let hashed = (0 ..< 500).map { (hash: element($0).withUnsafeReadableBytes(HashRanges.hash), number: $0) }
+        let gone = hashed.sorted { $0.hash < $1.hash }.map { element($0.number) }[3 ..< 498]
+        for start in stride(from: gone.startIndex, to: gone.endIndex, by: atOnce) {
+            let operation = SetOperation(removes: Array(gone[start ..< start + atOnce]))
+            #expect(cluster.call(1, update("k", ReplicatedSet.self, operation) { $0.w = .all }).isStored)
+        }
+        cluster.settle()
+        for node in 1 ... 3 { #expect(cluster.pages(node)?.keys.count ?? 0 <= 3) }
+        #expect(cluster.count() == 5 && cluster.call(2, add(500 ..< 600)).isStored && cluster.count() == 105)
+        for node in 1 ... 3 { cluster[node].engine.readsAreSlow = false }
+        #expect(cluster.holds(105) && (1 ... 3).allSatisfy { cluster[$0].machine.counters.faults == 0 })
     }
 
     /// Commit 6e9d7128 stored a large set in one record.

@@ -69,8 +69,9 @@ extension LogEngine {
     }
 
     /// Appends a mark, where one is due (L3, L10).
-    func mark() {
-        let length = queue.appendMark(index.digest)
+    func mark() { account(mark: queue.appendMark(index.digest)) }
+
+    func account(mark length: Int) {
         if length > 0, let active = queue.active { segments.update(active) { $0.length += length } }
     }
 

@@ -101,6 +101,7 @@ extension LogEngine.Settings {
 
 extension LogEngine {
     public func tidyUp() {
+        markIfIdle()
         compaction.rest(settings)
         space.tick()
         checkpoint.cost = min(checkpoint.cost, index.bytes)
@@ -109,6 +110,7 @@ extension LogEngine {
     }
 
     public func putOffTidying() {
+        markIfIdle()
         compaction.wake(settings)
         space.tick()
         mayHaveWork = true

@@ -5,6 +5,10 @@
 // own, beside which writing goes on. Such a *sync* vouches for what was written when it began, and for nothing that came later.
 // Two fsyncs are never under way at once: the system tells of bytes that it could not write once, and one of the two would vouch
 // for what is lost.
+//
+// A flush is marked as fsynced (L3) by the next one. Where none comes, a *lone mark* is written:
+//   - In a store that was idle for a whole tick, without an fsync: a request would have to wait for that.
+//   - After opening and before a stop, durably. Such a barrier passes twice: for its records, and then for their mark.
 
 import CoteriePrimitives
 import NIOCore
@@ -12,10 +16,13 @@ import NIOCore
 /// Barriers that wait, and the write in flight.
 struct FlushState {
     struct Barrier {
-        let ticket: BarrierTicket
+        /// Nil for the engine's own, behind what opening has written anew.
+        let ticket: BarrierTicket?
         let strength: BarrierStrength
         /// The log's end when it was asked for: what it covers.
         let end: UInt64
+        /// Its records are durable, and it waits for their mark.
+        var awaitsMark = false
     }
     struct Flush {
         let id: UInt64
@@ -58,6 +65,10 @@ struct FlushState {
     /// The same where the reserve file has made room, and no barrier has failed.
     var wantsRetry = false
     var refusals = 0
+    /// See `StorageEngine.prepareToStop`.
+    var isStopping = false
+    /// The log's end at the last tick.
+    var endAtTick: UInt64 = 0
     /// See `StorageEngine.putOffWriting`.
     var isPutOff = false
     /// More bytes do not wait for that.
@@ -68,7 +79,7 @@ extension LogEngine {
     public func barrier(_ strength: BarrierStrength) -> BarrierTicket {
         let ticket = BarrierTicket(rawValue: flushes.nextTicket)
         flushes.nextTicket += 1
-        flushes.waiting.append(FlushState.Barrier(ticket: ticket, strength: strength, end: queue.appliedEnd))
+        flushes.waiting.append(FlushState.Barrier(ticket: ticket, strength: strength, end: queue.neededEnd))
         if strength == .written { flushes.hasWrittenBarriers = true }
         flushes.isPutOff = false
         mayHaveWork = true
@@ -76,6 +87,15 @@ extension LogEngine {
     }
 
     public func putOffWriting() { flushes.isPutOff = true }
+
+    public func prepareToStop() { flushes.isStopping = true }
+
+    /// At each tick.
+    func markIfIdle() {
+        let hasRested = exchange(&flushes.endAtTick, with: queue.appliedEnd) == queue.appliedEnd
+        guard hasRested, writability == .writable else { return }
+        account(mark: queue.appendLoneMark(index.digest, isNeeded: false))
+    }
 
     /// With a full disk: asks for writing to be tried again. The answer is `StorageEvent.writableChanged`, or nothing
     /// while the disk is still full. Does nothing in other states.
@@ -113,7 +133,8 @@ extension LogEngine {
             let wantsDurability = flushes.wantsDurability && queue.durableEnd < queue.appliedEnd
             guard !flushes.waiting.isEmpty || !queue.isEmpty || wantsDurability else { return nil }
             let barriers = takeWaiting()
-            return startFlush(barriers, durable: wantsDurability || !barriers.isEmpty)
+            return startFlush(
+                barriers, durable: wantsDurability || !barriers.isEmpty && queue.durableEnd < queue.neededEnd)
         case .readOnly(let failure):
             if flushes.wantsProbe {
                 guard !flushes.isFsyncing else { return nil }
@@ -129,8 +150,9 @@ extension LogEngine {
 
     private func nextSync() -> DiskWork? {
         guard flushes.hasWrittenBarriers, !flushes.isFsyncing, writability == .writable else { return nil }
-        let end = queue.writtenEnd
-        let barriers = takeWaiting { $0.strength == .durable && $0.end <= end }
+        let written = queue.writtenEnd
+        let barriers = takeWaiting { $0.strength == .durable && $0.end <= written }
+        let end = flushes.wantsDurability || queue.durableEnd < queue.neededEnd ? written : queue.durableEnd
         let hasNews = queue.durableEnd < end
         guard !barriers.isEmpty || (flushes.wantsDurability && hasNews) else { return nil }
         let work = makeWork(.sync, hasNews ? [.fsync(file: file(of: queue.written.segment))] : [])
@@ -217,7 +239,7 @@ extension LogEngine {
                 writability = .writable
                 events.append(.writableChanged(.writable))
             }
-            for barrier in flush.barriers { events.append(.barrierCompleted(barrier.ticket)) }
+            pass(flush.barriers, into: &events)
         case (.write, .failed(let error)):
             queue.failed()
             if case .full = error, space.foundFull(), writability == .writable {
@@ -236,8 +258,22 @@ extension LogEngine {
         case .done:
             if queue.durableEnd < sync.end { counters.fsyncs += 1 }
             queue.synced(upTo: sync.end, active: sync.position)
-            for barrier in sync.barriers { events.append(.barrierCompleted(barrier.ticket)) }
+            pass(sync.barriers, into: &events)
         case .failed(let error): failWriting(with: error, sync.barriers, into: &events)
+        }
+    }
+
+    /// What these barriers cover is safe. Those that need its mark too wait again, ahead of all that have not passed once.
+    private func pass(_ barriers: [FlushState.Barrier], into events: inout [StorageEvent]) {
+        for barrier in barriers {
+            guard flushes.isStopping || barrier.ticket == nil, barrier.strength == .durable, !barrier.awaitsMark else {
+                if let ticket = barrier.ticket { events.append(.barrierCompleted(ticket)) }
+                continue
+            }
+            account(mark: queue.appendLoneMark(index.digest, isNeeded: true))
+            flushes.waiting.insert(
+                FlushState.Barrier(ticket: barrier.ticket, strength: .durable, end: queue.appliedEnd, awaitsMark: true),
+                at: flushes.waiting.firstIndex { !$0.awaitsMark } ?? flushes.waiting.endIndex)
         }
     }
 
@@ -258,7 +294,7 @@ extension LogEngine {
     private func fail(
         _ barriers: [FlushState.Barrier], with failure: StorageFailure, into events: inout [StorageEvent]
     ) {
-        for barrier in barriers { events.append(.barrierFailed(barrier.ticket, failure)) }
+        for ticket in barriers.compactMap(\.ticket) { events.append(.barrierFailed(ticket, failure)) }
     }
 }
 

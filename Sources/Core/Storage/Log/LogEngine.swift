@@ -77,7 +77,7 @@ public final class LogEngine: StorageEngine {
     }
 
     /// Writes anew what opening could not prove to be on the disk (L8), as *one* batch: half of it, replayed behind the
-    /// whole, would bring older records back.
+    /// whole, would bring older records back. The copy gets its mark at once, because it may hold acknowledged writes.
     private func copyForward(_ unproven: Opening.Unproven) {
         let reader = RecordReader(segment: unproven.segment, base: unproven.offset)
         unproven.bytes.withUnsafeReadableBytes { raw in
@@ -95,6 +95,7 @@ public final class LogEngine: StorageEngine {
                     (number == 0 ? RecordHead.first : 0) | (number == records.count - 1 ? RecordHead.last : 0)
                 copyForward(record, raw, from: old, flags: flags)
             }
+            flushes.waiting.append(FlushState.Barrier(ticket: nil, strength: .durable, end: queue.appliedEnd))
         }
     }
 

@@ -19,8 +19,9 @@
 // if there never was one. Where a checkpoint is there and damaged, gaps are what compaction leaves, and a loss among
 // them is not noticed.
 //
-// Rot of the very last write, above the last mark, cannot be told from a torn tail, and is cut like one. The write may
-// have been acknowledged; to the protocol above, it is a replica that silently lost its newest writes.
+// Rot above the last mark cannot be told from a torn tail, and is cut like one. An acknowledged write lies there only if the
+// process has crashed before the write's mark reached the disk (LogEngine+Flush.swift), or if that mark is destroyed too. To the
+// protocol above, it is a replica that silently lost its newest writes.
 
 import CoteriePrimitives
 import NIOCore

@@ -44,9 +44,11 @@ struct WriteQueue: ~Copyable {
     private(set) var durableEnd: UInt64 = 0
     /// Where `writtenEnd` lies. Of no meaning before the first write.
     private(set) var written = LogPosition(segment: 0, offset: 0)
-    /// How much of the active segment is fsynced, and how much of that a mark says (L3).
+    /// How much of the active segment is fsynced, and how much of it needs no further mark (L3).
     private var proven: UInt32 = 0
     private var marked: UInt32 = 0
+    /// The log bytes of the last mark that came with no records, and whether barriers cover them.
+    private var loneMark: (bytes: Range<UInt64>, isNeeded: Bool)?
     /// Here, so that no record is appended past it.
     var recent: RecentRecords
 
@@ -61,6 +63,11 @@ struct WriteQueue: ~Copyable {
     var hasSeals: Bool { closed.contains { $0.seals } }
     /// Bytes that are not written yet.
     var waitingBytes: Int { Int(appliedEnd - writtenEnd) }
+    /// What a durable barrier has to cover: all that is applied, but for an idle store's mark at the end.
+    var neededEnd: UInt64 {
+        guard let loneMark, !loneMark.isNeeded, loneMark.bytes.upperBound == appliedEnd else { return appliedEnd }
+        return loneMark.bytes.lowerBound
+    }
     /// Where the next record will lie; of a segment that does not exist yet, its beginning.
     var end: LogPosition {
         guard let active else { return LogPosition(segment: nextNumber, offset: 0) }
@@ -170,8 +177,26 @@ extension WriteQueue {
     /// Writes a mark where more of the active segment is fsynced than the last one says, with the digest of what is
     /// stored (L9); in a reused segment behind whatever waits (L10). Returns its length.
     mutating func appendMark(_ digest: ContentDigest) -> Int {
-        guard proven > marked || reuse != nil, tail.readableBytes > 0 else { return 0 }
-        marked = proven
+        guard proven > marked || reuse != nil && loneMark?.bytes.upperBound != appliedEnd, tail.readableBytes > 0
+        else { return 0 }
+        return writeMark(digest)
+    }
+
+    /// The same although no record may be waiting. Returns the mark's length.
+    /// - Parameter isNeeded: durable barriers cover the mark, also one that was there already.
+    mutating func appendLoneMark(_ digest: ContentDigest, isNeeded: Bool) -> Int {
+        if isNeeded { loneMark?.isNeeded = true }
+        guard proven > marked else { return 0 }
+        let (start, provesAll) = (appliedEnd, proven == tailEnd)
+        let length = writeMark(digest)
+        // A mark needs no mark, or an idle store would never rest.
+        if provesAll { marked = tailEnd }
+        loneMark = (start ..< appliedEnd, isNeeded)
+        return length
+    }
+
+    private mutating func writeMark(_ digest: ContentDigest) -> Int {
+        marked = max(marked, proven)
         let head = RecordHead(
             kind: .mark, flags: RecordHead.first | RecordHead.last,
             keyLength: LogFormat.digestLength + (reuse == nil ? 0 : LogFormat.secretLength),
@@ -218,7 +243,7 @@ extension WriteQueue {
         precondition(durableEnd <= writtenEnd && writtenEnd <= appliedEnd, "\(durableEnd) \(writtenEnd) \(appliedEnd)")
         let waiting = (inFlight + closed).reduce(0) { $0 + $1.bytes.readableBytes } + tail.readableBytes
         precondition(waiting == waitingBytes, "\(waiting) bytes wait, \(waitingBytes) are counted")
-        precondition(marked <= proven && proven <= tailEnd, "marked \(marked), proven \(proven), end \(tailEnd)")
+        precondition(max(marked, proven) <= tailEnd, "marked \(marked), proven \(proven), end \(tailEnd)")
         for (chunk, next) in zip(inFlight + closed, (inFlight + closed).dropFirst()) {
             let follows = next.segment == chunk.segment && next.base == chunk.base + UInt32(chunk.bytes.readableBytes)
             precondition(follows != chunk.seals || next.segment > chunk.segment, "chunks do not follow each other")

@@ -17,7 +17,7 @@ package struct IDRetention {
     let round: UInt64
     let milliseconds: Int64
 
-    private static let usual: Int64 = 24 * 3_600_000
+    static let usual: Int64 = 24 * 3_600_000
     /// For a key that fills up faster than its ids expire.
     private static let shortened: Int64 = 10 * 60_000
 

@@ -179,7 +179,7 @@ final class FaultInjector {
         guard let node = world.node(member), let files = try? node.drive.disk.list(), !files.isEmpty,
             case let name = files[file % files.count], let place = node.drive.disk.rot(name)
         else { return }
-        node.drive.hasRotted = true
+        node.drive.rotten.append((name, place))
         world.note("rot", at: node.index, "\(name) at \(place)")
     }
 

@@ -20,8 +20,10 @@ final class Drive {
     var disk: SimulatedDisk
     /// Work takes so many times as long.
     var slowness: Int64 = 1
-    /// Whether a bit has flipped since the store was opened.
-    var hasRotted = false
+    /// Where bits have flipped since the store was opened.
+    var rotten: [(file: String, offset: Int)] = []
+    /// The process has stopped gracefully, so all that it has acknowledged lies below a mark.
+    var isMarked = false
 
     private unowned(unsafe) let world: World
     private let process: Int

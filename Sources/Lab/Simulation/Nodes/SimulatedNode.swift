@@ -169,14 +169,20 @@ final class SimulatedNode {
         if report.hasUnknownLosses {
             world.probes.reach(.doubtfulStore)
             losesState()
-        } else if drive.hasRotted, report.cutBytes > 0 {
-            // Rot of the last write looks like a torn tail, which is cut off without any doubt.
+        } else if report.cutBytes > 0, drive.rotten.count > (drive.isMarked ? 1 : 0),
+            drive.rotten.contains(where: isCut)
+        {
+            // Rot of a write without a mark looks like a torn tail, which is cut off without any doubt. A second flip may hit the mark.
             world.probes.reach(.rottenTailCut)
         }
-        drive.hasRotted = false
+        (drive.rotten, drive.isMarked) = ([], false)
         for fault in report.faults {
             world.note("fault", at: index, "\(fault.file) at \(fault.offset): \(fault.reason) (\(fault.extent))")
         }
+    }
+
+    private func isCut(_ place: (file: String, offset: Int)) -> Bool {
+        place.file.hasSuffix(".log") && drive.disk.content(of: place.file)?.count ?? 0 <= place.offset
     }
 
     /// Tried again, or given a new disk where metadata is rotten, as the error says.
@@ -425,6 +431,7 @@ final class SimulatedNode {
             peers.reachMembers(of: layout)
         case .stopped:
             world.probes.reach(.gracefulStop)
+            drive.isMarked = engine?.writability == .writable
             world.network.flush(process: index)
             end(hard: false, downFor: downAfterStop)
         }

@@ -126,7 +126,9 @@ final class OwnerWrites: NodePart {
     }
 
     private func write(_ coordination: Coordination, over local: CausalObject, _ now: Now, _ effects: inout Effects) {
-        if let failure = peers.outOfReach(coordination) { return requests.reject(coordination, failure, now, &effects) }
+        if let failure = peers.outOfReach(coordination) ?? replica.indexQuota.refusal(in: coordination.plan.group) {
+            return requests.reject(coordination, failure, now, &effects)
+        }
         // The node's own removals look at the clock before they begin.
         if coordination.target != .none, needsClock(coordination, over: local) {
             return forwardForClock(coordination, now, &effects)

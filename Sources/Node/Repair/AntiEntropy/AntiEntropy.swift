@@ -65,6 +65,7 @@ final class AntiEntropy: RepairPart {
         // Repairs ask for no barrier of their own, and only what is durable is advertised.
         if clocks.hasJournal { replica.whenDurable(nil) }
         advertiseUnlessBusy(now, &effects)
+        replica.indexQuota.tick(at: now.monotonic)
         lookForLacking(now, &effects)
         watch.look(
             at: view.otherMembers.map { ($0, view.isWell($0)) }, lacked: Set(settled.values.flatMap(\.keys)),
@@ -148,6 +149,7 @@ final class AntiEntropy: RepairPart {
 
     func receive(_ adverts: Adverts, from member: MemberNumber) {
         guard adverts.epoch == layout.epoch, let life = view.peers[member]?.nonce else { return }
+        replica.indexQuota.heard(from: member)
         for advert in adverts.adverts where shares(advert.group, with: member) {
             let isNews = clocks.update(advert.group) { known in
                 if let heard = known.heard[member], heard.life == life, heard.number >= adverts.number { return false }
@@ -279,10 +281,11 @@ final class AntiEntropy: RepairPart {
             service != .serving
             ? "this node does not serve: \(service)"
             : replica.disk.isReadOnly ? Waiting.readOnlyReason : "they are being fetched"
-        return view.otherMembers.compactMap { member in
-            watch.lacking[member].map {
-                Waiting("events", why: view.obstacle(member) ?? here, since: $0, at: now, member: member)
+        return replica.indexQuota.waiting(at: now)
+            + view.otherMembers.compactMap { member in
+                watch.lacking[member].map {
+                    Waiting("events", why: view.obstacle(member) ?? here, since: $0, at: now, member: member)
+                }
             }
-        }
     }
 }

@@ -1,5 +1,6 @@
 // Removes keys whose TTL has passed and that nobody asks for any more. The first owner of a key does it. Each further owner waits a
-// little longer, and usually finds it done. The pages that a key has given up are removed in the same steps.
+// little longer, and usually finds it done. The pages that a key has given up, and the expired entries of idle ledgers, are removed
+// in the same steps.
 //
 // What must hold:
 //   - **A key whose TTL was extended, with an acknowledgement, is not removed.** So the coordinator makes the removal an update like
@@ -20,6 +21,7 @@ final class Expiry: RepairPart {
     var prepaid = Prepaid()
     private var queue: ExpiryQueue
     private var collections: CollectionQueue
+    private var ledgers: IdleLedgers
     /// Keys that were stored in this tick with a TTL of `WallTime.immediately`.
     private var urgent: [KeptKey] = []
     private var underWay = 0
@@ -34,10 +36,13 @@ final class Expiry: RepairPart {
         self.context = context
         queue = ExpiryQueue(context.view.node.settings)
         collections = CollectionQueue(limit: context.view.node.settings.endingsRemembered)
+        ledgers = IdleLedgers(pause: context.view.node.settings.exchangeInterval * 60)
     }
 
     /// The next step of a collection follows the one under way at once.
-    var hasWork: Bool { queue.hasWork || collections.hasWork || collections.hasUnfinished && underWay > 0 }
+    var hasWork: Bool {
+        queue.hasWork || ledgers.hasWork || collections.hasWork || collections.hasUnfinished && underWay > 0
+    }
     var backlog: Int { queue.backlog }
     var isCrowded: Bool { queue.isCrowded }
     var hasUrgentKeys: Bool { !urgent.isEmpty }
@@ -57,6 +62,11 @@ final class Expiry: RepairPart {
         collections.look(at: now.monotonic)
     }
 
+    func tick(_ now: Now) {
+        look(at: now)
+        if view.isClockAgreed { ledgers.tick(now, round: view.rounds.current) }
+    }
+
     func walkBegins() {
         queue.forgetMissed()
         collections.walkBegins()
@@ -65,6 +75,10 @@ final class Expiry: RepairPart {
     /// - Parameter bytes: what the write pays for the removal, if writes pay now.
     /// - Returns: whether it has paid.
     func stored(_ key: KeptKey, expiring end: WallTime, paying bytes: Int?) -> Bool {
+        if end == .ofLedgers, key.key.isReserved {
+            ledgers.written(key)
+            return false
+        }
         if end == .ofLeftovers { collections.add(key) } else { note(key, end) }
         if end == .immediately { urgent.append(key) }
         // A key that has expired already comes with a repair, not with a write.
@@ -82,7 +96,9 @@ final class Expiry: RepairPart {
     func found(_ object: CausalObject, _ group: Group, _ key: ObjectKey, _ now: Now) {
         let rule = view.rule(of: key)
         guard let end = rule.end(of: object) else { return }
-        if end == .ofLeftovers, rule.leavingPages?.hasLeftovers(object) == true {
+        if end == .ofLedgers, key.isReserved {
+            ledgers.found(KeptKey(group: group, key: key))
+        } else if end == .ofLeftovers, rule.leavingPages?.hasLeftovers(object) == true {
             collections.add(KeptKey(group: group, key: key))
         } else if now.wall < end || !view.isClockAgreed {
             note(KeptKey(group: group, key: key), end)
@@ -103,6 +119,7 @@ final class Expiry: RepairPart {
         look(at: now)
         queue.compact { store.keys(in: $0.group, from: $0.key.bytes, limit: 1).first == $0.key.bytes }
         collect(atMost: count, now, &effects)
+        sweepNextLedger(now, &effects)
         for _ in 0 ..< count {
             guard mayRemove, view.isClockAgreed, let kept = queue.next() else { return }
             guard view.owns(kept.group) else { continue }
@@ -141,6 +158,28 @@ final class Expiry: RepairPart {
             guard service == .serving, hasTurn(in: kept.group) else { return }
             underWay += 1
             events.append(.collect(kept))
+        }
+    }
+
+    /// One in a step, because a ledger may have megabytes.
+    private func sweepNextLedger(_ now: Now, _ effects: inout Effects) {
+        guard mayRemove, context.reclaimLoads < Self.removalsAtOnce, let kept = ledgers.next() else { return }
+        guard view.owns(kept.group) || replica.state.takesOver(kept.group) else { return ledgers.forget(kept) }
+        sweep(kept, store.load(kept.group, kept.key, &effects), now)
+    }
+
+    /// A ledger whose sweep is due is looked at again after a pause, whichever owner has the turn.
+    func sweep(_ kept: KeptKey, _ local: LocalObject, _ now: Now) {
+        if case .pending(let ticket) = local { return context.awaitLoad(ticket, kept.group, kept.key, then: .ledger) }
+        let object = local.known
+        prepaid.spend(bytes: object.payloadBytes, or: &context.budget)
+        guard let next = OperationLedger.nextSweep(of: object) else { return ledgers.forget(kept) }
+        if !next.isDue(at: now.wall, round: view.rounds.current) {
+            ledgers.wait(for: next, kept)
+            if let round = next.round, OperationLedger.wantsRound(object) { events.append(.roundWanted(round)) }
+        } else if service == .serving, hasTurn(in: kept.group) {
+            underWay += 1
+            events.append(.expire(kept, isUrgent: false))
         }
     }
 

@@ -108,7 +108,7 @@ final class Reclaimer: RepairPart {
         tombstones.lookAgain()
         layToRest()
         tombstones.walkAgainIfNeeded()
-        expiry.look(at: now)
+        expiry.tick(now)
         if tombstones.walk == nil, expiry.needsWalk || folder.needsWalk {
             tombstones.walk = TombstoneWalk(findsTombstones: false)
         }

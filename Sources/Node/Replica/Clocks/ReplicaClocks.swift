@@ -187,12 +187,17 @@ public final class ReplicaClocks {
         return lagging[group]?.isEverywhere(context, others: others) ?? false
     }
 
+    /// Of all indexes, without the events that are not indexed yet. O(groups).
+    var indexBytes: Int { lagging.values.indices.reduce(0) { $0 + lagging.values[$1].index.bytes } }
+
+    var indexedGroups: [Group] { zip(groups.groups, groups.values).filter { !$1.index.isEmpty }.map(\.0) }
+
     /// Makes the largest indexes forget early, until all together have at most `most` bytes or nothing that they may forget. Events that
     /// are not indexed yet do not trigger this.
     /// - Parameter others: a group's owners besides this one.
     /// - Returns: how many events were forgotten. O(groups) where there is room.
     package func limitIndexes(to most: Int, others: (Group) -> [MemberNumber]) -> Int {
-        guard lagging.values.indices.reduce(0, { $0 + lagging.values[$1].index.bytes }) > most else { return 0 }
+        guard indexBytes > most else { return 0 }
         let sizes = zip(groups.groups, groups.values).map { (group: $0, bytes: $1.index.bytes) }
         var bytes = sizes.reduce(0) { $0 + $1.bytes }
         var forgotten = 0

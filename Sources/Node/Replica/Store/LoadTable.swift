@@ -14,6 +14,8 @@ enum AwaitedLoad {
     case store(Store, from: MemberNumber)
     case fetch(Fetch, from: MemberNumber)
     case inspect(ReplyToken)
+    /// See `LocalStore.removeEmptyPages`.
+    case emptyPages
     /// Another machine waits, and holds this many bytes meanwhile.
     case token(WaitToken, bytes: Int)
 
@@ -22,7 +24,7 @@ enum AwaitedLoad {
         switch self {
         case .store(let store, _): LoadTable.bytesOfEach + store.object.readableBytes
         case .token(_, let bytes): LoadTable.bytesOfEach + bytes
-        case .fetch, .inspect: LoadTable.bytesOfEach
+        case .fetch, .inspect, .emptyPages: LoadTable.bytesOfEach
         }
     }
 }

@@ -281,14 +281,21 @@ package final class LocalStore: NodePart {
             return
         }
         let note = fresh.isEmpty ? ByteBuffer() : clocks.note(.handled(fresh), in: group)
-        try engine.put(
-            object, encoded, by: event, note: note, with: entries.changes(storing: object, key, group), group, key.bytes
-        ) { view.rule(of: key).hashOrdered }
         let rule = view.rule(of: key)
+        var emptied: HashRanges?
+        if let remainder = object.remainder, let order = rule.hashOrdered {
+            emptied = try engine.put(excerpt: object, remainder, note, group, key.bytes, order)
+        } else {
+            try engine.put(
+                object, encoded, by: event, note: note, with: entries.changes(storing: object, key, group), group,
+                key.bytes
+            ) { rule.hashOrdered }
+        }
         if let type = rule.counting { tallies.replaced(stored, by: object, of: key, group, type) }
         clocks.handle(fresh, of: key.bytes, in: group)
         recordReturn(of: fresh, in: group)
         changed(key, to: .object(object))
+        if let emptied { removeEmptyPages(engine.get(emptied, group, key.bytes), group, key) }
         earlyEvents.changed(key)
         lost.remove(key)
         if object.isTombstone {
@@ -297,6 +304,17 @@ package final class LocalStore: NodePart {
             RankedEntries(of: object, type).removals.contains(where: { !stored.holds($0.dot) })
         {
             events.append(.tombstoneStored(Tombstone(ofRemovedRanks: key, in: group)))
+        }
+    }
+
+    /// Goes on with a read of emptied pages and their successors. No request waits for that.
+    func removeEmptyPages(_ result: ReadResult, _ group: Group, _ key: ObjectKey) {
+        switch result {
+        case .pending(let ticket): awaitLoad(ticket, group, key.detached, .emptyPages)
+        case .found(let bytes):
+            guard let excerpt = Excerpt(decoding: bytes) else { return }
+            if engine.removeEmptyPages(of: excerpt, group, key.bytes) { loads.changed(key) }
+        case .absent, .corrupt: break
         }
     }
 

@@ -120,7 +120,7 @@ final class ObjectStore {
 
     func tickEnded() { if !checked.isEmpty { checked = [] } }
 
-    /// Stores an object: whole, or as a patch if it is large.
+    /// Stores an object that is no excerpt: whole, or as a patch if it is large.
     ///
     /// - Parameters:
     ///   - encoded: the object's bytes, if the caller has them.
@@ -140,9 +140,6 @@ final class ObjectStore {
             }
         }
         let (order, before) = (order(), known[group, key])
-        if let order, let remainder = object.remainder {
-            return try put(excerpt: object, remainder, note, group, key, order)
-        }
         if let before, let order, before.paged != nil {
             if try rewritePages(of: before, to: object, by: event, note, group, key, order) { return }
         } else if let before {
@@ -159,10 +156,12 @@ final class ObjectStore {
         remember(stored, group, key)
     }
 
-    private func put(
+    /// Stores the pages of an excerpt that have changed.
+    /// - Returns: if pages were emptied, the hashes whose excerpt `removeEmptyPages` needs.
+    func put(
         excerpt object: CausalObject, _ remainder: Remainder, _ note: ByteBuffer, _ group: Group, _ key: ByteBuffer,
         _ order: any HashOrdered.Type
-    ) throws(StorageFailure) {
+    ) throws(StorageFailure) -> HashRanges? {
         guard let records = Excerpt(decoding: remainder.records)?.records else {
             preconditionFailure("a remainder without its records")
         }
@@ -173,6 +172,15 @@ final class ObjectStore {
         try pages.write(rewrite, note: note, group, key)
         replaced(group, key)
         if rewrite.isCrowded { crowded.insert(KnownObjects.Place(group: group, key: key.detached)) }
+        return rewrite.emptied.isEmpty ? nil : HashRanges(hashes: rewrite.emptied.flatMap { [$0 - 1, $0] })
+    }
+
+    /// Removes the empty pages of a current excerpt. False if no record has changed.
+    func removeEmptyPages(of excerpt: Excerpt, _ group: Group, _ key: ByteBuffer) -> Bool {
+        guard pages.write(excerpt.records.join(excerpt.records.pages.map(\.number)), group, key) else { return false }
+        forget(group, key)
+        readings.changed(key, group)
+        return true
     }
 
     /// Writes the pages that have changed, and only then updates the cache. Returns false if all should be written instead.
@@ -192,6 +200,7 @@ final class ObjectStore {
         readings.changed(key, group)
         if isTold { stored.object = object } else { stored.object.apply(change) }
         stored.paged?.take(rewrite)
+        if let join = stored.paged?.join(rewrite.emptied), pages.write(join, group, key) { stored.paged?.take(join) }
         (stored.digest, stored.baseBytes) = (rewrite.head.digest, stored.paged?.bytes ?? 0)
         remember(stored, group, key)
         return true
@@ -376,6 +385,7 @@ extension ObjectStore: StorageEngine {
 
     func barrier(_ strength: BarrierStrength) -> BarrierTicket { engine.barrier(strength) }
     func putOffWriting() { engine.putOffWriting() }
+    func prepareToStop() { engine.prepareToStop() }
     func nextWork() -> DiskWork? { engine.nextWork() }
 
     func complete(_ completion: DiskCompletion, into events: inout [StorageEvent]) {

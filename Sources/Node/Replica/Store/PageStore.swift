@@ -44,12 +44,23 @@ struct PageStore {
         _ rewrite: PagedRecords.Rewrite, replacing replaced: [UInt32] = [], note: ByteBuffer, _ group: Group,
         _ key: ByteBuffer
     ) throws(StorageFailure) {
+        let head = Change(group: group, key: key, action: .put(rewrite.head.encoded()), note: note)
+        let removed = Set(replaced).subtracting(rewrite.pages.map(\.number)).sorted()
+        try engine.apply(Batch([head] + changes(writing: rewrite.pages, removing: removed, group, key)))
+    }
+
+    /// The object stays the same, so the head is not written. False if nothing has changed; a disk that refuses keeps the empty pages.
+    func write(_ join: PagedRecords.Join, _ group: Group, _ key: ByteBuffer) -> Bool {
+        !join.removed.isEmpty
+            && (try? engine.apply(Batch(changes(writing: join.pages, removing: join.removed, group, key)))) != nil
+    }
+
+    private func changes(
+        writing written: [(number: UInt32, bytes: ByteBuffer)], removing removed: [UInt32], _ group: Group,
+        _ key: ByteBuffer
+    ) -> [Change] {
         guard let pages = PatchKey.group(of: group) else { preconditionFailure("a hint has no pages") }
-        var changes = [Change(group: group, key: key, action: .put(rewrite.head.encoded()), note: note)]
-        changes += rewrite.pages.map { Change(group: pages, key: PatchKey.key(key, $0.number), action: .put($0.bytes)) }
-        changes += Set(replaced).subtracting(rewrite.pages.map(\.number)).sorted().map {
-            Change(group: pages, key: PatchKey.key(key, $0), action: .remove)
-        }
-        try engine.apply(Batch(changes))
+        return written.map { Change(group: pages, key: PatchKey.key(key, $0.number), action: .put($0.bytes)) }
+            + removed.map { Change(group: pages, key: PatchKey.key(key, $0), action: .remove) }
     }
 }

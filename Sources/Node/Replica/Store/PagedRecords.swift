@@ -4,7 +4,8 @@
 //     head := 0xfe, digest (8 bytes), entries (8), payload bytes (8), elements (8), vector (the context); all big-endian
 //     page := start of its range (4 bytes), object (its entries, under the least context that covers them)
 //
-// What must hold: the ranges of an object's pages cover all hashes. A page names its start, so a missing page is noticed.
+// What must hold: the ranges of an object's pages cover all hashes. A page names its start, so a missing page is noticed. An
+// emptied page therefore goes by giving its range to the next one. The first page, which is for the TTL, and the last one stay.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -70,6 +71,8 @@ struct EntryPage {
         object.encode(into: &out)
         return out
     }
+
+    var canGo: Bool { entries.isEmpty && range.lowerBound > 0 && range.upperBound < PagedRecords.lastNumber }
 
     private static func bytes(of entry: Sibling) -> Int { entry.payload.readableBytes + 4 }
 
@@ -158,6 +161,30 @@ struct PagedRecords {
         let head: StoredHead
         let pages: [(number: UInt32, bytes: ByteBuffer)]
         let isCrowded: Bool
+        /// The numbers of the pages that can go, ascending.
+        let emptied: [UInt32]
+    }
+
+    /// What takes the place of some empty pages.
+    struct Join {
+        let removed: [UInt32]
+        let pages: [(number: UInt32, bytes: ByteBuffer)]
+    }
+
+    /// Gives the range of each of these pages to the next page, if the one is empty and the other is here.
+    /// - Parameter numbers: of pages that are here, ascending.
+    func join(_ numbers: [UInt32]) -> Join {
+        var (removed, written) = ([UInt32](), [EntryPage]())
+        for number in numbers {
+            let place = place(of: number - 1)
+            guard let empty = try? page(at: place), empty.canGo, let next = try? page(at: place + 1),
+                next.range.lowerBound == number
+            else { continue }
+            let first = written.last?.range.upperBound == number ? written.removeLast() : empty
+            written.append(EntryPage(first.range.lowerBound ..< next.range.upperBound, next.entries))
+            removed.append(number)
+        }
+        return Join(removed: removed, pages: written.map { ($0.range.upperBound, $0.encoded()) })
     }
 
     /// The records after `dropped` have given way to `added`, which makes `object`. The pages of all those must be here.
@@ -189,7 +216,17 @@ struct PagedRecords {
     /// Follows a rewrite that was stored.
     mutating func take(_ rewrite: Rewrite) {
         head = rewrite.head
-        for page in rewrite.pages {
+        put(rewrite.pages)
+    }
+
+    /// Follows a join that was stored.
+    mutating func take(_ join: Join) {
+        for number in join.removed.reversed() { bytes -= pages.remove(at: place(of: number - 1)).bytes.readableBytes }
+        put(join.pages)
+    }
+
+    private mutating func put(_ written: [(number: UInt32, bytes: ByteBuffer)]) {
+        for page in written {
             let place = place(of: page.number - 1)
             bytes += page.bytes.readableBytes
             if pages[place].number == page.number {
@@ -211,7 +248,8 @@ extension PagedRecords.Rewrite {
     fileprivate init(_ pages: [EntryPage], _ head: StoredHead, pageBytes: Int) {
         self.init(
             head: head, pages: pages.map { ($0.range.upperBound, $0.encoded()) },
-            isCrowded: pages.contains { $0.isCrowded(pageBytes: pageBytes) })
+            isCrowded: pages.contains { $0.isCrowded(pageBytes: pageBytes) },
+            emptied: pages.filter(\.canGo).map(\.range.upperBound))
     }
 
     /// All records of a whole object. O(entries × log entries).

@@ -172,7 +172,8 @@ public enum SettingsTable {
             "The most partitions that fetch missing writes at once."),
         .size(
             "replication.maxIndexBytes", \.replication.maxIndexBytes, 0 ... 64 << 30,
-            "Memory for tracking writes that other owners lack. An owner that lacks more copies whole partitions."),
+            "Memory for tracking writes that other owners lack. An owner that lacks more copies whole partitions. Beyond it, and at least 1MiB, an owner that is alone refuses writes."
+        ),
         .size(
             "replication.scanBatchBytes", \.replication.scanBatchBytes, 1 << 10 ... 64 << 20,
             "The approximate size of one batch of a rebuild."),
