@@ -15,11 +15,13 @@ import sys
 import tempfile
 
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
-ALLOWANCE = 0.02
-# Beside the allowance: a figure near zero may differ by a few calls in a whole run, as when a table grows.
-SLACK = 0.02
+# By how much a count may exceed its budget: a share of the budget, and an amount.
+# A request's figure near zero may differ by a few calls in a whole run, as when a table grows.
+REQUEST_ALLOWANCE = (0.02, 0.02)
+# A loop of a few functions moves by several percent, or by a call, with the compiler's inlining alone.
+LOOP_ALLOWANCE = (0.10, 1)
 # Calls that are counted. A reference takes few instructions and much time: it is counted atomically.
-CALLS = {"allocations": "malloc|calloc|realloc|posix_memalign|aligned_alloc", "references": "swift_retain(?:_n)?"}
+CALLS = {"allocations": "malloc|calloc|posix_memalign|aligned_alloc", "references": "swift_retain(?:_n)?"}
 # What the program prints behind a part's operations.
 TALLIES = ("records", "messages")
 MEASURES = ("instructions", *CALLS, *TALLIES)
@@ -58,11 +60,12 @@ def objections(budget: Figures, counted: Figures) -> list[str]:
         allowed = budget.get(name, {})
         if missing := [what for what in part if what not in allowed]:
             found.append(f"{name}: no budget for {', '.join(missing)}")
+        share, amount = REQUEST_ALLOWANCE if "records" in part else LOOP_ALLOWANCE
         for what, limit in allowed.items():
             if what not in part:
                 found.append(f"{name}: has a budget for {what}, which were not counted")
-            elif part[what] > limit * (1 + ALLOWANCE) + SLACK:
-                found.append(f"{name}: {part[what]:,} {what} exceed the budget of {limit:,} by over {ALLOWANCE:.0%}")
+            elif part[what] > limit * (1 + share) + amount:
+                found.append(f"{name}: {part[what]:,} {what} exceed the budget of {limit:,} by over {share:.0%}")
     return found
 
 

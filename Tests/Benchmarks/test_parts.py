@@ -11,13 +11,18 @@ def get(**figures: float) -> parts.Figures:
 
 class ComparisonTests(unittest.TestCase):
     def test_two_percent_above_the_budget_pass_and_more_fail(self) -> None:
-        budget = get(instructions=10_000)
-        self.assertEqual(parts.objections(budget, get(instructions=5_000)), [])
-        self.assertEqual(parts.objections(budget, get(instructions=10_200)), [])
+        budget = get(instructions=10_000, records=0)
+        self.assertEqual(parts.objections(budget, get(instructions=5_000, records=0)), [])
+        self.assertEqual(parts.objections(budget, get(instructions=10_200, records=0)), [])
         self.assertEqual(
-            parts.objections(budget, get(instructions=10_201)),
+            parts.objections(budget, get(instructions=10_201, records=0)),
             ["GET: 10,201 instructions exceed the budget of 10,000 by over 2%"],
         )
+
+    def test_a_loop_without_nodes_may_be_a_tenth_above_its_budget(self) -> None:
+        budget = {"merge": {"instructions": 10_000}}
+        self.assertEqual(parts.objections(budget, {"merge": {"instructions": 11_000}}), [])
+        self.assertEqual(len(parts.objections(budget, {"merge": {"instructions": 11_002}})), 1)
 
     def test_small_figures_are_held_as_tightly(self) -> None:
         budget = get(allocations=3, records=0)
@@ -35,9 +40,9 @@ class ComparisonTests(unittest.TestCase):
 
 class RenewalTests(unittest.TestCase):
     def test_each_figure_is_lowered_and_none_is_raised(self) -> None:
-        counted = get(instructions=90, allocations=4)
-        budget = parts.renewed(get(instructions=100, allocations=3), counted, keeping={})
-        self.assertEqual(budget, get(instructions=90, allocations=3))
+        counted = get(instructions=90, records=4)
+        budget = parts.renewed(get(instructions=100, records=3), counted, keeping={})
+        self.assertEqual(budget, get(instructions=90, records=3))
         self.assertEqual(len(parts.objections(budget, counted)), 1)
 
     def test_missing_figures_are_added_and_former_parts_removed(self) -> None:
