@@ -13,6 +13,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 # By how much a count may exceed its budget: a share of the budget, and an amount.
@@ -80,33 +81,39 @@ def renewed(budget: Figures, counted: Figures, keeping: Figures) -> Figures:
 
 
 def count(program: str, only: list[str], keep_in: str | None) -> Figures:
-    """Runs all parts in one process, which writes a profile for each."""
-    with tempfile.TemporaryDirectory() as scratch:
+    """Each part gets a process: callgrind slows down with the memory that earlier clusters leave behind."""
+    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(os.cpu_count()) as pool:
         # Valgrind 3.19 gives up on the compiler's debugging information. The names of functions are kept.
         binary = f"{scratch}/coterie-dev"
         subprocess.run(["strip", "--strip-debug", "-o", binary, program], check=True)
         folder = pathlib.Path(keep_in or scratch)
         folder.mkdir(parents=True, exist_ok=True)
-        command = [
-            "valgrind", "--tool=callgrind", "--quiet", "--instr-atstart=no", "--collect-atstart=no", "--dump-instr=yes",
-            "--compress-strings=no", "--compress-pos=no", f"--callgrind-out-file={folder}/part",
-            binary, "parts", *(f"--only={name}" for name in only),
-        ]  # fmt: skip
-        # Dictionaries are seeded alike, and jemalloc heeds neither the number of processors nor the time.
-        environment = os.environ | {"SWIFT_DETERMINISTIC_HASHING": "1", "MALLOC_CONF": "narenas:1,dirty_decay_ms:-1"}
-        run = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)
-        if run.returncode != 0:
-            sys.exit(f"{' '.join(command)}\nended with {run.returncode}:\n{run.stderr[-4000:]}")
-        counted = {}
-        for number, line in enumerate(run.stdout.splitlines(), start=1):
-            name, operations, *tallies = line.split("\t")
-            sums = read_profile((folder / f"part.{number}").read_text(), name)
-            sums |= zip(TALLIES, map(int, tallies), strict=False)
-            counted[name] = {
-                what: round(total / int(operations), None if what == "instructions" else 2)
-                for what, total in sums.items()
-            }
-        return counted
+        names = output_of([binary, "parts", "--list", *(f"--only={name}" for name in only)]).splitlines()
+        counts = pool.map(lambda name: count_part(binary, name, folder / re.sub(r"\W+", "-", name)), names)
+        return dict(zip(names, counts, strict=True))
+
+
+def count_part(binary: str, name: str, profile: pathlib.Path) -> dict[str, float]:
+    command = [
+        "valgrind", "--tool=callgrind", "--quiet", "--instr-atstart=no", "--collect-atstart=no", "--dump-instr=yes",
+        "--compress-strings=no", "--compress-pos=no", f"--callgrind-out-file={profile}",
+        binary, "parts", f"--only={name}",
+    ]  # fmt: skip
+    _, operations, *tallies = output_of(command).split("\t")
+    # The part's own dump takes the place of the empty one that callgrind writes at the exit.
+    profile.with_suffix(".1").replace(profile)
+    sums = read_profile(profile.read_text(), name)
+    sums |= zip(TALLIES, map(int, tallies), strict=False)
+    return {what: round(total / int(operations), None if what == "instructions" else 2) for what, total in sums.items()}
+
+
+def output_of(command: list[str]) -> str:
+    # Dictionaries are seeded alike, and jemalloc heeds neither the number of processors nor the time.
+    environment = os.environ | {"SWIFT_DETERMINISTIC_HASHING": "1", "MALLOC_CONF": "narenas:1,dirty_decay_ms:-1"}
+    run = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)
+    if run.returncode != 0:
+        sys.exit(f"{' '.join(command)}\nended with {run.returncode}:\n{run.stderr[-4000:]}")
+    return run.stdout
 
 
 def read_profile(text: str, name: str) -> dict[str, int]:
