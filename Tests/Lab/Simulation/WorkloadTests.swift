@@ -38,6 +38,13 @@ import Testing
         _ = try probes(of: { RunPlan(seed: $0, options: SimulationRun.Options()).changed(by: changes) }, seeds: 3)
     }
 
+    /// A node whose clock is two hours ahead adds to a watched set with a TTL, before the others have corrected its time.
+    @Test func aRunSettlesWithADeadlineThatOutlastsIt() throws {
+        let plan = RunPlan(seed: 20_004_947, options: SimulationRun.Options())
+        try #require(plan.workloads.contains(.feed) && plan.workloads.contains(.expiry))
+        #expect(try SimulationRun(plan: plan).run().outcome == .ok)
+    }
+
     @Test func everyWorkloadIsDrawnWithEveryFault() {
         var options = SimulationRun.Options()
         (options.changesLayouts, options.changesMembers) = (true, true)

@@ -181,6 +181,10 @@ final class Settling {
         let kind = keys.kind(of: key)
         var held = keys.object(key, at: owner)
         if let ranked = kind.rule.ranked { held = ranked.withoutRemoved(held) }
+        // A starting node whose clock is far ahead may have set a deadline that outlasts the run. A read does not show the TTL's marks.
+        let afterRun = WallTime(
+            milliseconds: world.trueTime.milliseconds + world.plan.bounds.liveness.nanoseconds / 1_000_000)
+        if kind.rule.deadline(of: held, at: afterRun) != nil { held = kind.rule.unexpired(held, at: world.trueTime) }
         if kind == .lww, held.siblings.count > 1 {
             let latest = LastWriterWins.latest(in: held)
             held.retain { $0.dot == latest?.dot }
