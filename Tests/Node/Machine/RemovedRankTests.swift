@@ -14,13 +14,16 @@ import Testing
     typealias Place = RankTests.Place
     static let places: [Place] = [.lww, .register, .string]
 
-    private func cluster(nodes: Int = 3, without omitted: OmittedRule? = nil) throws -> TestCluster {
+    private func cluster(
+        nodes: Int = 3, without omitted: OmittedRule? = nil, _ change: (inout ReplicationSettings) -> Void = { _ in }
+    ) throws -> TestCluster {
+        var settings = ReplicationSettings.fastRounds(without: omitted)
+        change(&settings)
         let kinds: [(String, TypeKind)] = [
             ("default", .siblings), ("lww", .lww), ("registers", .register), ("redis", .redis),
         ]
         return try TestCluster(
-            nodes: nodes, settings: .fastRounds(without: omitted),
-            types: kinds.map { BucketType(name: $0, n: 3, kind: $1) })
+            nodes: nodes, settings: settings, types: kinds.map { BucketType(name: $0, n: 3, kind: $1) })
     }
 
     private func removal(_ place: Place) -> ClientRequest {
@@ -142,6 +145,21 @@ import Testing
         #expect(cluster.call(owners[0], Place.field.write(3)).isStored)
         #expect(try valuesAfterHeal(.field, cluster) == [3])
         #expect(held(.field, cluster).map(\.siblings.count) == [1, 1, 1])
+    }
+
+    /// Each owner's queue fills with keys whose ranks another owner must drop.
+    @Test(arguments: [1, 2]) func ownersWithFullQueuesDoNotWaitForEachOther(room: Int) throws {
+        let cluster = try cluster(nodes: 5) { $0.markersRemembered = room }
+        let names = (0 ..< 24 * room).map { "k\($0)" }
+        for name in names {
+            #expect(cluster.call(1, put(name, "v", type: "lww")).isStored)
+            #expect(cluster.call(1, delete(name, type: "lww")).isStored)
+        }
+        func left() -> [String] {
+            names.filter { name in (1 ... 5).contains { cluster.held($0, name, type: "lww") != nil } }
+        }
+        for _ in 0 ..< 100 where !left().isEmpty { cluster.pass(.seconds(20)) }
+        #expect(left().isEmpty)
     }
 
     /// Bulk deletes and most expiries cost no second write.

@@ -233,7 +233,7 @@ final class Reclaimer: RepairPart {
         guard let object = read(result, key, &effects), service == .serving else { return }
         if tombstone.isOfRemovedRanks {
             let isDone = folder.dischargeRanks(of: object, KeptKey(group: tombstone.group, key: key), &effects)
-            return isDone ? () : tombstones.putBack(tombstone)
+            return isDone ? () : tombstones.putBackUnlessCrowded(tombstone)
         }
         guard object.isTombstone && object.context == tombstone.context || omits(.exactState) else { return }
         guard layout.handover(in: tombstone.group) == nil, isEverywhere(tombstone) else {

@@ -103,6 +103,13 @@ struct Tombstones {
         waiting.append(tombstone)
     }
 
+    /// Puts back an entry that waits for another owner's queue, unless that would hold up the walk here. Full queues would otherwise
+    /// wait for each other in a circle. The next walk finds the entry again.
+    mutating func putBackUnlessCrowded(_ tombstone: Tombstone) {
+        let isCrowded = isIncomplete || walk?.findsTombstones == true && taken + 1 >= limit
+        if isCrowded { isIncomplete = true } else { putBack(tombstone) }
+    }
+
     /// Records that a tombstone was dropped from the queue because it cannot progress before the next layout version.
     mutating func leaveToNextVersion() { someAreLeft = true }
 
