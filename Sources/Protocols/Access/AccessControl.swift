@@ -81,6 +81,7 @@ public final class AccessControl: Sendable {
     let refusals: RefusalLog
     private let known = Mutex<Accounts?>(nil)
     private let knownHistory = Mutex(MemberHistory())
+    private let seenSuccessors = Mutex<[String: Int]>([:])
     /// Counts the changes of `known`, so that a request need not take the lock.
     let generation = Atomic(0)
     private let checker = PasswordChecker()
@@ -118,8 +119,17 @@ public final class AccessControl: Sendable {
     /// A saved history holds from the node's start, while saved users wait for a quorum first.
     package func publish(_ history: MemberHistory) {
         knownHistory.withLock { $0 = history }
-        tls?.distrust(formerMembers: history.formerMembers)
+        tls?.distrust(formerMembers: history.formerMembers, validBefore: history.successors ?? [:])
     }
+
+    /// A name that joins again would make the key of its former bearer good again, unless the newer certificate is recorded.
+    package func noteJoining(with certificate: ShownCertificate) {
+        guard history.formerMembers.contains(certificate.node.name) else { return }
+        seenSuccessors.withLock { $0.merge([certificate.node.name: certificate.validFrom], uniquingKeysWith: max) }
+    }
+
+    /// What `noteJoining` has seen, for the history.
+    package var successors: [String: Int] { seenSuccessors.withLock { $0 } }
 
     /// Puts a connection that was just accepted under guard, if the node has credentials. To be called on its event loop.
     public func guardConnection(_ channel: any Channel) throws -> ConnectionGuard? {

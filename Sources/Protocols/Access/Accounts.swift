@@ -150,9 +150,10 @@ public struct Accounts: Codable, Hashable, Sendable {
     }
 
     /// Records who has joined or left. Accounts without a first administrator stay empty.
-    package mutating func follow(_ layout: Layout) {
+    package mutating func follow(_ layout: Layout, successors: [String: Int]) {
         var history = history ?? MemberHistory()
-        guard version > 0, history.follow(layout) else { return }
+        let (hasMembersChanged, hasSuccessors) = (history.follow(layout), history.add(successors: successors))
+        guard version > 0, hasMembersChanged || hasSuccessors else { return }
         self.history = history
         version += 1
     }

@@ -11,6 +11,8 @@ package struct MemberHistory: Codable, Hashable, Sendable {
     private var members: [String] = []
     /// With the epoch of the first layout in which each was found missing.
     private var departures: [String: UInt64] = [:]
+    /// For a name that has left and asked to join again: when its newest certificate began. Nil while there is no such name.
+    package private(set) var successors: [String: Int]?
 
     package init() {}
 
@@ -24,6 +26,14 @@ package struct MemberHistory: Codable, Hashable, Sendable {
         for name in members { departures[name] = layout.epoch.rawValue }
         for name in names { departures[name] = nil }
         (epoch, members) = (layout.epoch.rawValue, names)
+        return true
+    }
+
+    /// Returns whether anything has changed.
+    package mutating func add(successors added: [String: Int]) -> Bool {
+        let all = added.merging(successors ?? [:], uniquingKeysWith: max)
+        guard all != successors ?? [:] else { return false }
+        successors = all
         return true
     }
 

@@ -8,8 +8,8 @@ public struct ClientClaim: Sendable {
     /// With its port.
     public let address: String
     public let login: Login?
-    /// The member of this cluster that its certificate names. Nodes that are not connected as members call as clients.
-    public let node: String?
+    /// Of a node of this cluster. Nodes that are not connected as members call as clients.
+    public let certificate: ShownCertificate?
     /// Nil on a node without credentials.
     public let connection: ConnectionGuard?
 }

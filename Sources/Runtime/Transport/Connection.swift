@@ -151,7 +151,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     /// The member that the other end's certificate names, once a message has come.
-    var certifiedNode: CertifiedNode? { channel.flatMap { settings.tls?.certifiedNode(at: $0) } }
+    var shownCertificate: ShownCertificate? { channel.flatMap { settings.tls?.shownCertificate(at: $0) } }
 
     /// Whether messages can be sent and are received.
     var isOpen: Bool {

@@ -108,7 +108,7 @@ extension NativeConnection: ConnectionOwner {
         case .refused(let refusal): connection.finish(.refused(refusal))
         case .hello(let hello) where !isConnected:
             // A node that calls as a client takes a layout from the answer, so it believes only nodes of its cluster.
-            if let objection = settings.tls?.objection(toAnswersOf: connection.certifiedNode) {
+            if let objection = settings.tls?.objection(toAnswersOf: connection.shownCertificate) {
                 return connection.refuse(Refusal(.unauthenticated, objection))
             }
             isConnected = true

@@ -63,7 +63,7 @@ extension Network {
     /// The dialled end's hello: it has accepted ours.
     func accept(_ peer: Peer, _ connection: Connection, _ hello: Hello) {
         let objection =
-            certificateObjection(to: hello, connection.certifiedNode)
+            certificateObjection(to: hello, connection.shownCertificate)
             ?? Handshake(local: local, layout: layout).objection(to: hello) ?? objectionToBeing(peer, hello)
         if let objection { return connection.refuse(objection) }
         guard case .member(_, _, let nonce) = hello.speaker else { return }

@@ -67,8 +67,8 @@ extension Network {
     /// The first message of an inbound connection.
     func admit(_ connection: Connection, _ hello: Hello) {
         if isCut(hello) { return connection.doom(Self.cutEnd) }
-        let certified = connection.certifiedNode
-        if let objection = certificateObjection(to: hello, certified) {
+        let certificate = connection.shownCertificate
+        if let objection = certificateObjection(to: hello, certificate) {
             // Not `turnAway`: who has not proved its name must not be reported as that member.
             refusedCount += 1
             refusals.report(objection.text, from: connection.connectionGuard?.host ?? "")
@@ -78,7 +78,7 @@ extension Network {
             return turnAway(connection, hello, objection)
         }
         switch hello.speaker {
-        case .client: askGate(connection, hello, node: certified?.name)
+        case .client: askGate(connection, hello, certificate)
         case .member(let number, _, let nonce):
             guard let peer = peers[number] else {
                 return turnAway(connection, hello, Refusal(.unknownMember, "\(number) is not in the layout"))
@@ -88,22 +88,22 @@ extension Network {
     }
 
     /// A member needs its own certificate. A client needs none, but one that it shows must be of this cluster.
-    func certificateObjection(to hello: Hello, _ certified: CertifiedNode?) -> Refusal? {
+    func certificateObjection(to hello: Hello, _ certificate: ShownCertificate?) -> Refusal? {
         let text: String? =
             switch hello.speaker {
-            case .member(_, let name, _): settings.tls?.objection(to: certified, being: name)
-            case .client: certified.flatMap { settings.tls?.objection(to: $0, being: nil) }
+            case .member(_, let name, _): settings.tls?.objection(to: certificate, being: name)
+            case .client: certificate.flatMap { settings.tls?.objection(to: $0, being: nil) }
             }
         return text.map { Refusal(.unauthenticated, $0) }
     }
 
-    private func askGate(_ connection: Connection, _ hello: Hello, node: String?) {
+    private func askGate(_ connection: Connection, _ hello: Hello, _ certificate: ShownCertificate?) {
         lastClient += 1
         let id = ConnectionID(rawValue: lastClient)
         guard let gate else { return admitClient(connection, hello, as: id) }
         connection.identity = .loggingIn
         let claim = ClientClaim(
-            id: id, address: connection.remoteAddress, login: hello.login, node: node,
+            id: id, address: connection.remoteAddress, login: hello.login, certificate: certificate,
             connection: connection.connectionGuard)
         gate.admit(claim) { [self] verdict in
             guard connection.isOpen else { return }

@@ -72,8 +72,9 @@ public actor AccountsKeeper {
     private func poll() async {
         let started = ContinuousClock.now
         while !Task.isCancelled {
-            let layout = node.layout
-            let isCurrent = (try? await update(within: .seconds(1)) { $0.follow(layout) }) != nil
+            let (layout, successors) = (node.layout, control.successors)
+            let isCurrent =
+                (try? await update(within: .seconds(1)) { $0.follow(layout, successors: successors) }) != nil
             if !isCurrent, control.accounts != nil || .now > started + Self.startPatience {
                 await catchUp()
                 if control.accounts == nil, let newest { control.publish(newest) }

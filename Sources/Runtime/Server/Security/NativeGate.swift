@@ -22,9 +22,10 @@ final class NativeGate: ClientGate {
 
     func admit(_ client: ClientClaim, _ done: @escaping (Result<any ClientPermit, Refusal>) -> Void) {
         let session = AccessSession(
-            control, speaking: "native", address: client.address, connection: client.connection, node: client.node)
+            control, speaking: "native", address: client.address, connection: client.connection,
+            node: client.certificate?.node.name)
         let permit = NativePermit(
-            client.id, ClientGateway(node, for: session, on: network.eventLoop), network, member: client.node)
+            client.id, ClientGateway(node, for: session, on: network.eventLoop), network, client.certificate)
         guard let login = client.login, control.requiresLogin else {
             return done(
                 session.denial(of: .connect).map { .failure(Refusal(.unauthenticated, $0.message)) } ?? .success(permit)
@@ -43,15 +44,16 @@ private final class NativePermit: ClientPermit, @unchecked Sendable {
     private let client: ConnectionID
     private let gateway: ClientGateway
     private let network: Network
-    /// The member that the client's certificate names.
-    private let member: String?
+    private let certificate: ShownCertificate?
 
-    init(_ client: ConnectionID, _ gateway: ClientGateway, _ network: Network, member: String?) {
+    init(_ client: ConnectionID, _ gateway: ClientGateway, _ network: Network, _ certificate: ShownCertificate?) {
         self.client = client
         self.gateway = gateway
         self.network = network
-        self.member = member
+        self.certificate = certificate
     }
+
+    private var member: String? { certificate?.node.name }
 
     func passes(_ message: Message) -> Bool {
         switch message {
@@ -64,6 +66,7 @@ private final class NativePermit: ClientPermit, @unchecked Sendable {
         default: break
         }
         guard let denial = gateway.session.denial(of: Action(message)) else {
+            if message.kind == .joinRequest, let certificate { gateway.session.control.noteJoining(with: certificate) }
             withholdLayout(answering: message)
             return true
         }

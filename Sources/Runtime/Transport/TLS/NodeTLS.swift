@@ -17,6 +17,13 @@ public struct CertifiedNode: Hashable, Sendable, CustomStringConvertible {
     public var description: String { "\(name) of the cluster \"\(cluster)\"" }
 }
 
+/// A node's certificate that the other end of a handshake has shown.
+public struct ShownCertificate: Sendable {
+    public let node: CertifiedNode
+    /// In seconds since 1970.
+    public let validFrom: Int
+}
+
 /// Any thread.
 public final class NodeTLS: Sendable {
     /// One certificate with its key and the trusted authorities, ready for handshakes.
@@ -48,7 +55,7 @@ public final class NodeTLS: Sendable {
     /// How long a connection may stay without a login.
     let loginTimeout: TimeAmount
     private let contexts: Mutex<Contexts>
-    private let formerMembers = Mutex<Set<String>>([])
+    private let distrusted = Mutex<(formerMembers: Set<String>, validBefore: [String: Int])>(([], [:]))
     private let identify: @Sendable (NIOSSLCertificate) -> CertifiedNode?
 
     /// - Parameter identify: the member that a verified certificate names.
@@ -64,8 +71,12 @@ public final class NodeTLS: Sendable {
 
     package func replace(_ contexts: Contexts) { self.contexts.withLock { $0 = contexts } }
 
-    /// Their certificates are still valid, but this node takes no answer from them.
-    package func distrust(formerMembers names: Set<String>) { formerMembers.withLock { $0 = names } }
+    /// These certificates are still valid by their authority.
+    /// - Parameter names: this node takes no answer from them.
+    /// - Parameter times: a certificate of such a name that began earlier passes for nobody.
+    package func distrust(formerMembers names: Set<String>, validBefore times: [String: Int]) {
+        distrusted.withLock { $0 = (names, times) }
+    }
 
     func acceptingHandler(forPeers: Bool) -> NIOSSLServerHandler {
         NIOSSLServerHandler(context: contexts.withLock { forPeers ? $0.forPeers : $0.forClients })
@@ -75,26 +86,33 @@ public final class NodeTLS: Sendable {
         try NIOSSLClientHandler(context: contexts.withLock { $0.dialling }, serverHostname: nil)
     }
 
-    /// The member that the other end of a finished handshake has proved to be, of whichever cluster; nil if it showed no node's certificate.
-    func certifiedNode(at channel: any Channel) -> CertifiedNode? {
-        (try? channel.pipeline.syncOperations.nioSSL_peerCertificate()).flatMap(identify)
+    /// Of whichever cluster; nil if the other end of a finished handshake showed no node's certificate.
+    func shownCertificate(at channel: any Channel) -> ShownCertificate? {
+        guard let certificate = try? channel.pipeline.syncOperations.nioSSL_peerCertificate() else { return nil }
+        return identify(certificate).map { ShownCertificate(node: $0, validFrom: certificate.notValidBefore) }
     }
 
     /// Why a node that calls as a client does not believe the other end.
-    func objection(toAnswersOf certified: CertifiedNode?) -> String? {
-        if let objection = objection(to: certified, being: nil) { return objection }
-        return certified.flatMap { node in
-            formerMembers.withLock { $0.contains(node.name) } ? "\(node.name) has left the cluster" : nil
+    func objection(toAnswersOf shown: ShownCertificate?) -> String? {
+        if let objection = objection(to: shown, being: nil) { return objection }
+        return (shown?.node).flatMap { node in
+            distrusted.withLock { $0.formerMembers.contains(node.name) } ? "\(node.name) has left the cluster" : nil
         }
     }
 
     /// Why the other end does not pass for the member `name` of this cluster; without a name, for any member.
-    func objection(to certified: CertifiedNode?, being name: String?) -> String? {
+    func objection(to shown: ShownCertificate?, being name: String?) -> String? {
         let claimed = name ?? "a node"
-        guard let certified else {
+        guard let shown else {
             return "\(claimed) has shown no node's certificate: start every node with --credentials"
         }
-        guard certified != CertifiedNode(cluster: node.cluster, name: name ?? certified.name) else { return nil }
-        return "the certificate of \(certified) does not pass for \(claimed) of \"\(node.cluster)\""
+        let certified = shown.node
+        guard certified == CertifiedNode(cluster: node.cluster, name: name ?? certified.name) else {
+            return "the certificate of \(certified) does not pass for \(claimed) of \"\(node.cluster)\""
+        }
+        guard shown.validFrom < distrusted.withLock({ $0.validBefore[certified.name] }) ?? .min else { return nil }
+        return
+            "this certificate is of a former \(certified.name), whose name has since asked to join with a newer one: "
+            + "use that one, or run coterie credentials renew"
     }
 }
