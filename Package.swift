@@ -528,7 +528,7 @@ let package = Package(
             [nioCore]),
         tests("Lab", at: "Lab/Models", uses: ["Primitives", "Ring", "Latency", "Lab"]),
         tests(
-            "Load", at: "Lab/Load", uses: ["Primitives", "Types", "Ring", "Wire", "Lab", "Load"],
+            "Load", at: "Lab/Load", uses: ["Primitives", "Types", "Ring", "Wire", "Lab", "Load", "TestSupport"],
             [nioCore, nioPosix, histogram]),
         tests(
             "Simulation", at: "Lab/Simulation",

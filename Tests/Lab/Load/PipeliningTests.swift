@@ -1,5 +1,6 @@
 // A load that is called pipelined is so on the wire: cut into pieces it would cost both ends several times as much.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import CoterieRing
 import NIOCore
@@ -40,11 +41,6 @@ import Testing
             let count = unwrapInboundIn(data).readableBytesView.count { $0 == UInt8(ascii: "*") }
             seen.connections.withLock { $0[place].commands += count }
         }
-    }
-
-    private func eventually(_ condition: () -> Bool) async -> Bool {
-        for _ in 0 ..< 60_000 where !condition() { try? await Task.sleep(for: .milliseconds(1)) }
-        return condition()
     }
 
     @Test(arguments: [false, true])

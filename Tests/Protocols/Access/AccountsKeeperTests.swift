@@ -1,5 +1,6 @@
 // Several nodes' keepers over one store: the four rules of AccountsKeeper.swift.
 
+import CoterieTestSupport
 import CoterieAccess
 import CoterieFakeNode
 import CoterieGateway
@@ -59,7 +60,7 @@ import Testing
             store.state.withLock { ($0.reachable, $0.receivers) = (reachable, []) }
             let (keeper, control) = node(saved: old)
             let running = Task { await keeper.run() }
-            while control.accounts == nil { try await Task.sleep(for: .milliseconds(1)) }
+            #expect(await eventually { control.accounts != nil })
             #expect(control.accounts?.users.keys.sorted() == expected)
             running.cancel()
         }
@@ -72,7 +73,7 @@ import Testing
         store.state.withLock { $0.reachable = 1 }
         let (keeper, control) = node(saved: old)
         let running = Task { await keeper.run() }
-        while control.accounts == nil { try await Task.sleep(for: .milliseconds(1)) }
+        #expect(await eventually { control.accounts != nil })
         #expect(control.accounts == new)
         running.cancel()
         withExtendedLifetime(first) {}

@@ -1,5 +1,6 @@
 // A bucket type's default quorums are set by hand and by advice, and requests follow them.
 
+import CoterieTestSupport
 import Foundation
 import Testing
 

@@ -1,5 +1,6 @@
 // Real nodes under more than they can take at once: large values, connections, file descriptors.
 
+import CoterieTestSupport
 import CoterieHTTP
 import CoterieRing
 import Foundation

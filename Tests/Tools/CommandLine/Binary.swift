@@ -1,5 +1,6 @@
 // The built `coterie`, run as a shell would run it.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import Foundation
 import Synchronization

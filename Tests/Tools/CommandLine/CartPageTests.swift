@@ -1,5 +1,6 @@
 // The page of the cart, in a browser, on a cluster of real processes: shopped for by hand on both sides of a partition.
 
+import CoterieTestSupport
 import Foundation
 import Testing
 

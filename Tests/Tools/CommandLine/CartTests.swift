@@ -1,5 +1,6 @@
 // The example cart on real processes.
 
+import CoterieTestSupport
 import CoterieClient
 import CoterieRing
 import CoterieTypes

@@ -1,5 +1,6 @@
 // `coterie type drop` and `coterie bucket drop`, on real processes of which one is away.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import Foundation
 import Testing

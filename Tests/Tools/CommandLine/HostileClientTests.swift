@@ -1,6 +1,7 @@
 // Clients that mean no good, or are broken, against a real node through all of its doors: what it holds for them is bounded,
 // they go in time, and whoever else is there does not notice.
 
+import CoterieTestSupport
 import Foundation
 import NIOCore
 import Testing

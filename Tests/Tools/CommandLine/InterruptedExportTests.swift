@@ -1,5 +1,6 @@
 // An export that a signal ends leaves no file behind.
 
+import CoterieTestSupport
 import Foundation
 import Testing
 

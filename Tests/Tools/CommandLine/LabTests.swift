@@ -1,5 +1,6 @@
 // The laboratory's commands as a shell runs them.
 
+import CoterieTestSupport
 import CoterieLab
 import Foundation
 import Testing

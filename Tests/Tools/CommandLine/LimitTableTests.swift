@@ -1,6 +1,7 @@
 // Every limit that a client can reach, tried just above it on one real node. Each refusal costs the node little memory and CPU time,
 // and another client is served afterwards.
 
+import CoterieTestSupport
 import CoterieCausality
 import CoteriePrimitives
 import CoterieWire

@@ -1,5 +1,6 @@
 // Clusters of real processes, through the binary: what a person does, and what a person does wrong.
 
+import CoterieTestSupport
 import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing

@@ -1,5 +1,6 @@
 // Ways out of trouble with the members, with real processes and the commands that an operator has.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import CoterieRing
 import Foundation

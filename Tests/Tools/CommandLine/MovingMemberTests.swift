@@ -1,5 +1,6 @@
 // Real processes that are started at other addresses.
 
+import CoterieTestSupport
 import CoterieClient
 import CoteriePrimitives
 import CoterieRing

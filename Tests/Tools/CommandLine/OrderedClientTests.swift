@@ -1,5 +1,6 @@
 // Conditions and operation ids on real nodes: over HTTP, Riak's protocol, the command line and the Swift client.
 
+import CoterieTestSupport
 import CoterieClient
 import CoteriePrimitives
 import CoterieRing

@@ -1,6 +1,7 @@
 // An object that is larger than a frame, on real nodes. Merges make such objects; lowering the limits makes one without
 // depending on the timing of partitions.
 
+import CoterieTestSupport
 import CoterieRing
 import NIOCore
 import NIOHTTP1

@@ -1,5 +1,6 @@
 // Authorities and certificates as openssl writes them: those that TLS can use work, and the others are refused with their true reason.
 
+import CoterieTestSupport
 import Foundation
 import Testing
 

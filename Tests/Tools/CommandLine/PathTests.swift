@@ -1,5 +1,6 @@
 // What commands do with a path that they must not use: a URL, or a data directory of a newer release.
 
+import CoterieTestSupport
 import ArgumentParser
 import CoterieCommandLine
 import CoterieCommandSupport

@@ -1,5 +1,6 @@
 // Processes: who they are, how they are started, and what signals do.
 
+import CoterieTestSupport
 import CoterieRing
 import CoterieServer
 import Foundation

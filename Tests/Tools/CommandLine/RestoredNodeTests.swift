@@ -1,5 +1,6 @@
 // A real node starts on a backup that lacks a condition which the node had accepted.
 
+import CoterieTestSupport
 import Foundation
 import Testing
 

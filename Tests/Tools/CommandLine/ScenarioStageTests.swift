@@ -1,5 +1,6 @@
 // The same scenario on both stages: the simulator and real processes.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import CoterieServer
 import Foundation

@@ -25,17 +25,6 @@ final class Scratch: Sendable {
     }
 }
 
-/// Waits until `condition` holds; false where it does not within `seconds`.
-func eventually(within seconds: Int = 60, _ condition: () async -> Bool) async -> Bool {
-    let clock = ContinuousClock()
-    let deadline = clock.now + .seconds(seconds)
-    while clock.now < deadline {
-        if await condition() { return true }
-        await pause(.milliseconds(10))
-    }
-    return await condition()
-}
-
 /// The message of the `CommandFailure` that `body` throws; nil where it throws none.
 func failure(_ body: () throws -> Void) -> CommandFailure? {
     do {

@@ -1,5 +1,6 @@
 // A cluster with credentials, made and run by the commands of the manual, with the Swift client. `make clients` adds the other clients.
 
+import CoterieTestSupport
 import CoterieClient
 import CoteriePrimitives
 import CoterieRing

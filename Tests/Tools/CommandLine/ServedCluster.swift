@@ -1,5 +1,6 @@
 // Nodes that a test starts one by one with `coterie serve`, as an operator does.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import CoterieRing
 import Foundation

@@ -1,6 +1,7 @@
 // The formats that Tests/StoredData/corners.py has written must keep their meaning. Each test starts only the nodes that it needs,
 // so that no peer can make up for a record that was misread.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import CoterieRing
 import Foundation

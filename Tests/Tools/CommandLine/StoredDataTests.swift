@@ -1,5 +1,6 @@
 // Data directories and backups that a release wrote (Tests/StoredData) must open and read whole in every later build.
 
+import CoterieTestSupport
 import CoteriePrimitives
 import CoterieRing
 import Foundation

@@ -1,5 +1,6 @@
 // What `coterie serve` does for whoever supervises it: health checks of a joiner, notifications, reloads, ports, its version.
 
+import CoterieTestSupport
 import CoterieClient
 import CoteriePrimitives
 import CoterieRing

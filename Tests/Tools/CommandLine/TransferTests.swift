@@ -1,5 +1,6 @@
 // `coterie import` and `coterie export` through the binary, on real nodes and from a real Redis.
 
+import CoterieTestSupport
 import CoterieRing
 import Foundation
 import Testing

@@ -1,5 +1,6 @@
 // The change feed and TTLs on real processes: through the command line, HTTP and the Swift client.
 
+import CoterieTestSupport
 import CoterieClient
 import Foundation
 import NIOCore

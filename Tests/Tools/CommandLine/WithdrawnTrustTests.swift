@@ -1,5 +1,6 @@
 // What a secured cluster takes back from a member that has left, and from a user.
 
+import CoterieTestSupport
 import CoterieCredentials
 import CoteriePrimitives
 import CoterieRing
@@ -122,6 +123,31 @@ private let layoutRequest = Message.layoutRequest(LayoutRequest(epoch: Epoch(0))
         try await cluster.start()
         try FileManager.default.removeItem(atPath: cluster.scratch.path + "/n4")
         try await cluster.joinN4()
+    }
+
+    @Test func aNameThatJoinsAgainWithANewCertificateEndsTheOldOne() async throws {
+        let cluster = try ServedCluster()
+        try await cluster.secure()
+        try await cluster.succeed("credentials add creds n4 --host 127.0.0.1")
+        let folder = cluster.scratch.path
+        try FileManager.default.copyItem(atPath: "\(folder)/creds/nodes/n4", toPath: "\(folder)/creds/nodes/stolen")
+        try await cluster.start()
+        try await cluster.joinN4()
+        await cluster.stop("n4")
+        try await cluster.succeedSoon("cluster leave n4 --lost --data .")
+        try await cluster.succeedSoon("cluster commit --data .")
+        try #require(await eventually { cluster.scratch.read("n1/users.json").contains(#""n4":"#) })
+
+        // Certificates are dated in seconds.
+        try await Task.sleep(for: .seconds(1))
+        try await cluster.succeed("credentials renew creds n4")
+        try FileManager.default.removeItem(atPath: "\(folder)/n4")
+        try await cluster.joinN4()
+        for place in 1 ... 4 {
+            #expect(await eventually { (try? await cluster.call(place, as: "stolen").epoch == nil) == true })
+            #expect(try await cluster.call(place, as: "n4", layoutRequest).layout != nil)
+        }
+        #expect(cluster.logs.contains("this certificate is of a former n4"))
     }
 
     @Test func aChangeOfUsersNamesTheMembersThatLackIt() async throws {
