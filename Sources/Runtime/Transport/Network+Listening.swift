@@ -15,6 +15,10 @@ extension Network {
         guard let wanted = settings.listen ?? layout.member(local.number)?.peer else {
             preconditionFailure("\(local.number) is not in the layout")
         }
+        settings.tls?.whenCertificatesEnd { [weak self] in
+            guard let self else { return }
+            eventLoop.execute { self.reviewCertificates() }
+        }
         return ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 1_024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -95,6 +99,17 @@ extension Network {
             case .client: certificate.flatMap { settings.tls?.objection(to: $0, being: nil) }
             }
         return text.map { Refusal(.unauthenticated, $0) }
+    }
+
+    /// Ends the connections whose certificates would not be let in any more.
+    private func reviewCertificates() {
+        var open = Array(clients.values)
+        for peer in peers.values { if case .connected(let connection, _) = peer.state { open.append(connection) } }
+        for connection in open {
+            guard let shown = connection.shownCertificate, let text = settings.tls?.objection(to: shown, being: nil)
+            else { continue }
+            connection.refuse(Refusal(.unauthenticated, text))
+        }
     }
 
     private func askGate(_ connection: Connection, _ hello: Hello, _ certificate: ShownCertificate?) {

@@ -9,6 +9,7 @@ import CoterieWire
 import Foundation
 import NIOCore
 import NIOPosix
+import Synchronization
 import Testing
 
 /// One call on a node as a client with a node's certificate. Confined to its event loop.
@@ -44,6 +45,12 @@ extension ServedCluster {
     fileprivate func call(_ place: Int, as name: String, _ messages: Message...) async throws -> (
         epoch: Epoch?, layout: ByteBuffer?
     ) {
+        try await beginCall(place, as: name, messages).get()
+    }
+
+    fileprivate func beginCall(_ place: Int, as name: String, _ messages: [Message]) throws -> EventLoopFuture<
+        (epoch: Epoch?, layout: ByteBuffer?)
+    > {
         let folder = "creds/nodes/\(name)"
         let certificate = try NodeCertificate(
             NodeCertificate.Files(
@@ -55,14 +62,14 @@ extension ServedCluster {
         }
         let hello = Hello(clusterName: "shop", speaker: .client(name: name), epoch: Epoch(0), layoutDigest: 0)
         let (loop, endpoint) = (MultiThreadedEventLoopGroup.singleton.next(), try Endpoint.parse(peer(place)))
-        return try await loop.flatSubmit { [settings] in
+        return loop.flatSubmit { [settings] in
             let promise = loop.makePromise(of: (epoch: Epoch?, layout: ByteBuffer?).self)
             NativeConnection(
                 to: endpoint, hello: hello, tick: EndOfTick(eventLoop: loop), settings: settings,
                 owner: NodeCall(messages, promise)
             ).connect()
             return promise.futureResult
-        }.get()
+        }
     }
 
     fileprivate func layout(of place: Int) async throws -> Layout {
@@ -138,6 +145,12 @@ private let layoutRequest = Message.layoutRequest(LayoutRequest(epoch: Epoch(0))
         try await cluster.succeedSoon("cluster commit --data .")
         try #require(await eventually { cluster.scratch.read("n1/users.json").contains(#""n4":"#) })
 
+        // No node answers a heartbeat's reply, so this connection stays open.
+        let silent = Message.heartbeat(Heartbeat(sequence: 1, isReply: true, epoch: Epoch(0)))
+        let held = try cluster.beginCall(1, as: "stolen", [silent])
+        let heldEpoch = Mutex<Epoch?>(nil)
+        held.whenSuccess { end in heldEpoch.withLock { $0 = end.epoch } }
+
         // Certificates are dated in seconds.
         try await Task.sleep(for: .seconds(1))
         try await cluster.succeed("credentials renew creds n4")
@@ -147,6 +160,7 @@ private let layoutRequest = Message.layoutRequest(LayoutRequest(epoch: Epoch(0))
             #expect(await eventually { (try? await cluster.call(place, as: "stolen").epoch == nil) == true })
             #expect(try await cluster.call(place, as: "n4", layoutRequest).layout != nil)
         }
+        #expect(await eventually { heldEpoch.withLock { $0 } != nil }, "the open connection is ended too")
         #expect(cluster.logs.contains("this certificate is of a former n4"))
     }
 

@@ -56,6 +56,7 @@ public final class NodeTLS: Sendable {
     let loginTimeout: TimeAmount
     private let contexts: Mutex<Contexts>
     private let distrusted = Mutex<(formerMembers: Set<String>, validBefore: [String: Int])>(([], [:]))
+    private let review = Mutex<(@Sendable () -> Void)?>(nil)
     private let identify: @Sendable (NIOSSLCertificate) -> CertifiedNode?
 
     /// - Parameter identify: the member that a verified certificate names.
@@ -75,8 +76,12 @@ public final class NodeTLS: Sendable {
     /// - Parameter names: this node takes no answer from them.
     /// - Parameter times: a certificate of such a name that began earlier passes for nobody.
     package func distrust(formerMembers names: Set<String>, validBefore times: [String: Int]) {
-        distrusted.withLock { $0 = (names, times) }
+        let before = distrusted.withLock { exchange(&$0, with: (names, times)) }
+        if before.validBefore != times { review.withLock { $0 }?() }
     }
+
+    /// - Parameter body: called on any thread when certificates have ceased to pass, which open connections may have shown.
+    func whenCertificatesEnd(_ body: @escaping @Sendable () -> Void) { review.withLock { $0 = body } }
 
     func acceptingHandler(forPeers: Bool) -> NIOSSLServerHandler {
         NIOSSLServerHandler(context: contexts.withLock { forPeers ? $0.forPeers : $0.forClients })
