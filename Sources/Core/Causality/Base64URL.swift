@@ -1,6 +1,7 @@
 // Base64 with the URL-safe alphabet and without padding (RFC 4648, section 5): what a context looks like in a header, in
 // a query or on a terminal. Strict: no padding, no line breaks, no bits left over, so that equal bytes have equal text.
 
+import CoteriePrimitives
 import NIOCore
 
 package enum Base64URL {
@@ -14,31 +15,8 @@ package enum Base64URL {
         case leftoverBits
     }
 
-    private static let alphabet: StaticString = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-
     package static func encode(_ buffer: ByteBuffer) -> String {
-        buffer.withUnsafeReadableBytes { bytes in
-            let symbols = alphabet.utf8Start
-            return String(unsafeUninitializedCapacity: (bytes.count * 4 + 2) / 3) { out in
-                var written = 0
-                var held: UInt32 = 0
-                var bits: UInt32 = 0
-                for byte in bytes {
-                    held = held << 8 | UInt32(byte)
-                    bits += 8
-                    while bits >= 6 {
-                        bits -= 6
-                        out[written] = symbols[Int(held >> bits & 63)]
-                        written += 1
-                    }
-                }
-                if bits > 0 {
-                    out[written] = symbols[Int(held << (6 - bits) & 63)]
-                    written += 1
-                }
-                return written
-            }
-        }
+        String(atMost: ByteWriter.size(ofBase64: buffer.readableBytes)) { $0.base64(buffer, .url) }
     }
 
     package static func decode(_ text: String) throws(Fault) -> ByteBuffer {
@@ -84,6 +62,41 @@ package enum Base64URL {
         case UInt8(ascii: "-"): 62
         case UInt8(ascii: "_"): 63
         default: nil
+        }
+    }
+}
+
+extension ByteWriter {
+    package enum Base64Form {
+        /// As `Base64URL` reads it.
+        case url
+        /// RFC 4648, section 4, with padding.
+        case standard
+    }
+
+    /// The most that `base64` writes for so many bytes.
+    package static func size(ofBase64 count: Int) -> Int { (count + 2) / 3 * 4 }
+
+    package mutating func base64(_ buffer: ByteBuffer, _ form: Base64Form) {
+        let alphabet: StaticString =
+            form == .url
+            ? "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+            : "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+        let symbols = alphabet.utf8Start
+        buffer.withUnsafeReadableBytes { bytes in
+            let (whole, rest) = bytes.count.quotientAndRemainder(dividingBy: 3)
+            @inline(__always) func symbol(_ group: Int, _ place: Int) -> UInt8 {
+                symbols[group &>> (18 &- 6 &* place) & 63]
+            }
+            for start in stride(from: 0, to: 3 * whole, by: 3) {
+                let group = Int(bytes[start]) << 16 | Int(bytes[start &+ 1]) << 8 | Int(bytes[start &+ 2])
+                let out = room(4)
+                for place in 0 ..< 4 { out[place] = symbol(group, place) }
+            }
+            guard rest > 0 else { return }
+            let group = Int(bytes[3 * whole]) << 16 | (rest == 2 ? Int(bytes[3 * whole + 1]) << 8 : 0)
+            for place in 0 ... rest { byte(symbol(group, place)) }
+            if form == .standard { for _ in rest ..< 3 { byte(UInt8(ascii: "=")) } }
         }
     }
 }

@@ -75,16 +75,12 @@ public struct CausalContext: Hashable, Sendable {
 
     /// The binary form. Equal contexts have equal bytes.
     public func encoded() -> ByteBuffer {
-        let size = 1 + ByteWriter.size(vector) + (keyTag == nil ? 0 : 8)
-        var buffer = ByteBuffer()
-        buffer.reserveCapacity(size + 4)
-        buffer.append(size) {
+        ByteBuffer(atMost: 1 + ByteWriter.size(vector) + 8 + 4) {
             $0.byte(keyTag == nil ? Self.keylessVersion : Self.formatVersion)
             $0.vector(vector)
             if let keyTag { $0.integer(keyTag) }
+            $0.integer(crc32($0.written))
         }
-        buffer.writeInteger(buffer.crc32())
-        return buffer
     }
 
     /// The printable form: base64url without padding.

@@ -37,3 +37,22 @@ extension ByteBuffer {
         withUnsafeReadableBytes { whole in prefix.withUnsafeReadableBytes { commonPrefix(whole, $0) == $0.count } }
     }
 }
+
+extension UnsafeRawBufferPointer {
+    /// Where the next such byte lies; `count` where there is none. Eight bytes at a time.
+    @inlinable @inline(__always)
+    package func place(of byte: UInt8, from start: Int) -> Int {
+        var place = start
+        while place &+ 8 <= count {
+            let word =
+                loadUnaligned(fromByteOffset: place, as: UInt64.self).littleEndian ^ UInt64(byte)
+                &* 0x0101_0101_0101_0101
+            // A byte of zero borrows into its highest bit (Mycroft's test, as in strlen).
+            let zeros = (word &- 0x0101_0101_0101_0101) & ~word & 0x8080_8080_8080_8080
+            if zeros != 0 { return place &+ zeros.trailingZeroBitCount / 8 }
+            place &+= 8
+        }
+        while place < count, self[place] != byte { place &+= 1 }
+        return place
+    }
+}

@@ -176,7 +176,7 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     @usableFromInline static func componentEnd(in raw: UnsafeRawBufferPointer, from start: Int) -> Int? {
         var position = start
         while true {
-            position = raw.firstZero(from: position)
+            position = raw.place(of: 0, from: position)
             guard position + 1 < raw.count else { return nil }
             switch raw[position + 1] {
             case 0xff: position += 2
@@ -204,20 +204,5 @@ extension ByteBuffer {
 }
 
 extension UnsafeRawBufferPointer {
-    fileprivate var hasZero: Bool { firstZero(from: 0) < count }
-
-    /// Where the next zero lies; `count` where there is none. Eight bytes at a time.
-    @inline(__always)
-    fileprivate func firstZero(from start: Int) -> Int {
-        var place = start
-        while place &+ 8 <= count {
-            let word = loadUnaligned(fromByteOffset: place, as: UInt64.self).littleEndian
-            // A byte of zero borrows into its highest bit (Mycroft's test, as in strlen).
-            let zeros = (word &- 0x0101_0101_0101_0101) & ~word & 0x8080_8080_8080_8080
-            if zeros != 0 { return place &+ zeros.trailingZeroBitCount / 8 }
-            place &+= 8
-        }
-        while place < count, self[place] != 0 { place &+= 1 }
-        return place
-    }
+    fileprivate var hasZero: Bool { place(of: 0, from: 0) < count }
 }

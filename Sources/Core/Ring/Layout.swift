@@ -115,9 +115,14 @@ public struct Layout: Sendable {
     // MARK: By name and number.
 
     /// A member by its number. O(log members).
-    public func member(_ number: MemberNumber) -> Member? {
+    public func member(_ number: MemberNumber) -> Member? { place(of: number).map { members[$0] } }
+
+    /// The member's name, or its number if it is none. O(log members).
+    package func name(of number: MemberNumber) -> String { place(of: number).map { members[$0].name } ?? "\(number)" }
+
+    private func place(of number: MemberNumber) -> Int? {
         let point = members.indices.partitionPoint { members[$0].number < number }
-        return point < members.count && members[point].number == number ? members[point] : nil
+        return point < members.count && members[point].number == number ? point : nil
     }
 
     /// A member by its name. O(members).

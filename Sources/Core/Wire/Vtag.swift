@@ -32,11 +32,15 @@ public func vtag(ofContext context: VersionVector) -> String {
 public func base62(_ number: UInt128) -> String {
     let digits: StaticString = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
     return String(unsafeUninitializedCapacity: 22) { out in
-        var rest = number
-        for position in stride(from: 21, through: 0, by: -1) {
-            let (quotient, remainder) = rest.quotientAndRemainder(dividingBy: 62)
-            out[position] = digits.utf8Start[Int(remainder)]
-            rest = quotient
+        // A division of 128 bits is a call, so ten digits are split off at once.
+        var (higher, rest) = (number, UInt64(0))
+        for place in 0 ..< 22 {
+            if place.isMultiple(of: 10) {
+                let parts = higher.quotientAndRemainder(dividingBy: 839_299_365_868_340_224)
+                (higher, rest) = (parts.quotient, UInt64(parts.remainder))
+            }
+            out[21 - place] = digits.utf8Start[Int(rest % 62)]
+            rest /= 62
         }
         return 22
     }

@@ -84,7 +84,7 @@ import NIOCore
         layout.members.filter { $0.number != node.me && $0.standing != .lost }.map(\.number)
     }
 
-    package func name(of member: MemberNumber) -> String { layout.member(member)?.name ?? "\(member)" }
+    package func name(of member: MemberNumber) -> String { layout.name(of: member) }
 
     package func names(of members: [MemberNumber], separator: String = ", ") -> String {
         members.map(name(of:)).joined(separator: separator)

@@ -1,6 +1,8 @@
 // Percent encoding of path segments and query values (RFC 3986), and `+` for a space as Riak's clients and server have
 // it.
 
+import CoteriePrimitives
+
 /// Decodes and encodes arbitrary bytes: buckets and keys need not be UTF-8.
 package enum PercentCoding {
     /// Decodes `%XX` and `+` (a space). nil, with the offset, where a `%` is not followed by two hexadecimal digits.
@@ -25,18 +27,20 @@ package enum PercentCoding {
 
     /// Encodes everything but letters, digits and `- . _ ~`: a space is `%20`, a plus `%2B`, a slash `%2F`.
     package static func encode(_ bytes: some Sequence<UInt8>) -> String {
-        var out: [UInt8] = []
-        out.reserveCapacity(bytes.underestimatedCount)
+        Array(bytes).withUnsafeBytes { raw in String(atMost: 3 * raw.count) { write(raw, to: &$0) } }
+    }
+
+    /// The same in place: at most three bytes for each.
+    package static func write(_ bytes: UnsafeRawBufferPointer, to out: inout ByteWriter) {
         for byte in bytes {
             if isUnreserved(byte) {
-                out.append(byte)
+                out.byte(byte)
             } else {
-                out.append(UInt8(ascii: "%"))
-                out.append(hexadecimal(byte >> 4))
-                out.append(hexadecimal(byte & 15))
+                out.byte(UInt8(ascii: "%"))
+                out.byte(hexadecimal(byte >> 4))
+                out.byte(hexadecimal(byte & 15))
             }
         }
-        return String(decoding: out, as: UTF8.self)
     }
 
     /// A `%` that is not followed by two hexadecimal digits.

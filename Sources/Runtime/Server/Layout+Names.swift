@@ -4,9 +4,6 @@ import CoteriePrimitives
 import CoterieRing
 
 extension Layout {
-    /// The member's name; its number if it is no member any more.
-    func name(of number: MemberNumber) -> String { member(number)?.name ?? "\(number)" }
-
     /// A machine's description with its member numbers replaced by names. Not for text that users wrote.
     func namingMembers(in value: some CustomStringConvertible) -> String {
         value.description.replacing(/\bm([0-9]+)\b/.wordBoundaryKind(.simple)) { match in

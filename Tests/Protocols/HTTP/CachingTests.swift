@@ -2,6 +2,7 @@
 
 import CoterieFakeNode
 import HTTPTypes
+import NIOCore
 import Testing
 
 @testable import CoterieHTTP
@@ -15,7 +16,7 @@ private let text: HTTPFields = [.contentType: "text/plain"]
         let node = FakeNode()
         _ = try await node.answer(.put, path, text + [.cacheControl: "no-cache"])
         let headers = try await node.answer(.get, target).headers
-        #expect(headers[.cacheControl] == "no-cache" && !headers.contains { $0.name.rawName.contains("Meta") })
+        #expect(headers[.cacheControl] == "no-cache" && !String(buffer: headers.bytes).contains("Meta"))
     }
 
     @Test(arguments: ["Cache-Control", "x-riak-meta-cache-control"])

@@ -163,7 +163,9 @@ import Testing
             let links = (0 ..< generator.below(200)).map { _ in Link(bucket: name(), key: name(), tag: name()) }
             for form in [PathForm.plain, .oldest] {
                 let path = BucketPath(type: ByteBuffer(string: "default"), bucket: bucket, form: form)
-                let lines = LinkHeader.lines(links, in: path)
+                var headers = HeaderLines()
+                LinkHeader.add(links, in: path, to: &headers)
+                let lines = headers[values: .link]
                 #expect(lines.allSatisfy { $0.utf8.count <= 60 << 10 })
                 #expect(try LinkHeader.parse(lines, bucket: bucket) == links, "seed \(seed)")
             }

@@ -234,7 +234,7 @@ extension FakeNode {
                 Responder(member: MemberNumber(9), role: .fallback, answer: .stored),
             ], duration: .microseconds(1500))
         #expect(
-            ReceiptText(layout: node.layout).text(receipt, kind: .write)
+            ReceiptText(receipt, .write, in: node.layout).description
                 == "coordinator=n4; epoch=3; n=3; w=2; pw=1; dw=1; node_confirms=2; met=2; primaries=1; durable=1; "
                 + "answers=n1:failed,n2:durable,m9:stored:fallback; us=1500")
     }

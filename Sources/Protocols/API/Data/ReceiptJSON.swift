@@ -74,7 +74,7 @@ package struct MemberNames: Sendable {
 
     package init(_ layout: Layout?) { self.layout = layout }
 
-    package func name(_ number: MemberNumber) -> String { layout?.member(number)?.name ?? number.description }
+    package func name(_ number: MemberNumber) -> String { layout?.name(of: number) ?? number.description }
 }
 
 extension Responder.Answer {

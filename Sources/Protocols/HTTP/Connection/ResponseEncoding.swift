@@ -1,5 +1,5 @@
 // An answer as bytes (RFC 9112, sections 4 to 7). SwiftNIO's encoder would need the headers copied into its own type, and sends the
-// head and the body as two buffers. `HTTPField` has already removed what a header must not contain.
+// head and the body as two buffers.
 
 import CoteriePrimitives
 import HTTPTypes
@@ -35,39 +35,27 @@ enum ResponseEncoding {
 
     /// Writes the answer's head, and `body` behind it.
     static func write(_ answer: Answer, framing: Framing, body: ByteBuffer?, to write: (ByteBuffer) -> Void) {
-        let status = HTTPResponseStatus(statusCode: answer.status.code, reasonPhrase: answer.status.reasonPhrase)
+        let (code, reason) = (answer.status.code, answer.status.reasonPhrase)
         let length = body?.readableBytes ?? 0
         let isCopied = length <= mostCopiedBytes
-        var out = ByteBufferAllocator().buffer(capacity: 768 + (isCopied ? length : 0))
-        out.write(framing == .endOfConnection ? "HTTP/1.0 " : "HTTP/1.1 ", answer.status.code)
-        out.write(" ", status.reasonPhrase)
-        for field in answer.headers { append(field, to: &out) }
-        if case .length(let length) = framing, status.mayHaveResponseBody { out.write("\r\nContent-Length: ", length) }
-        out.writeStaticString("\r\nDate: ")
-        HTTPDate.writeNow(to: &out)
-        out.writeStaticString("\r\nServer: Coterie\r\n")
-        if framing == .chunks { out.writeStaticString("transfer-encoding: chunked\r\n") }
-        out.writeStaticString("\r\n")
-        if let body, isCopied { out.writeImmutableBuffer(body) }
-        write(out)
-        if let body, !isCopied { write(body) }
-    }
-
-    /// Ends the line before, and writes the field.
-    private static func append(_ field: HTTPField, to out: inout ByteBuffer) {
-        var name = field.name.rawName
-        name.withUTF8 { name in
-            field.withUnsafeBytesOfValue { value in
-                out.write(atMost: name.count + value.count + 4) {
-                    $0.byte(UInt8(ascii: "\r"))
-                    $0.byte(UInt8(ascii: "\n"))
-                    $0.raw(UnsafeRawBufferPointer(name))
-                    $0.byte(UInt8(ascii: ":"))
-                    $0.byte(UInt8(ascii: " "))
-                    $0.raw(UnsafeRawBufferPointer(value))
+        let size = 192 + reason.utf8.count + answer.headers.bytes.readableBytes + (isCopied ? length : 0)
+        write(
+            ByteBuffer(atMost: size) { out in
+                out.literal(framing == .endOfConnection ? "HTTP/1.0 " : "HTTP/1.1 ", code)
+                out.literal(" ")
+                out.text(reason)
+                out.raw(answer.headers.bytes)
+                if case .length(let length) = framing, HTTPResponseStatus(statusCode: code).mayHaveResponseBody {
+                    out.literal("\r\nContent-Length: ", length)
                 }
-            }
-        }
+                out.literal("\r\nDate: ")
+                HTTPDate.writeNow(to: &out)
+                out.literal("\r\nServer: Coterie\r\n")
+                if framing == .chunks { out.literal("transfer-encoding: chunked\r\n") }
+                out.literal("\r\n")
+                if let body, isCopied { out.raw(body) }
+            })
+        if let body, !isCopied { write(body) }
     }
 
     /// An empty piece gives nothing: an empty chunk would end the body.

@@ -2,6 +2,7 @@
 // `DateFormatter` would link ICU, so the fields are arranged here.
 
 import CoteriePrimitives
+import HTTPTypes
 import NIOCore
 
 #if canImport(FoundationEssentials)
@@ -22,28 +23,28 @@ enum HTTPDate {
         "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
     ]
 
-    /// `Sun, 06 Nov 1994 08:49:37 GMT`, rounded down to the second.
-    static func format(_ time: WallTime) -> String {
-        var out = ByteBufferAllocator().buffer(capacity: 32)
-        write(Double(time.milliseconds) / 1_000, to: &out)
-        return String(buffer: out)
-    }
+    /// The most that `write` writes.
+    static let mostBytes = 48
 
-    /// The system's time, in the form of `format`.
-    static func writeNow(to out: inout ByteBuffer) { write(Date().timeIntervalSince1970, to: &out) }
+    /// `Sun, 06 Nov 1994 08:49:37 GMT`, rounded down to the second.
+    static func write(_ time: WallTime, to out: inout ByteWriter) { write(Double(time.milliseconds) / 1_000, to: &out) }
+
+    /// The system's time, in the same form.
+    static func writeNow(to out: inout ByteWriter) { write(Date().timeIntervalSince1970, to: &out) }
 
     /// Every answer needs a date, and Foundation's calendar takes many times as long as `gmtime_r`.
-    private static func write(_ secondsSince1970: Double, to out: inout ByteBuffer) {
+    private static func write(_ secondsSince1970: Double, to out: inout ByteWriter) {
         var (seconds, fields) = (time_t(secondsSince1970.rounded(.down)), tm())
         gmtime_r(&seconds, &fields)
-        out.writeString(days[Int(fields.tm_wday)])
-        out.write(", ", fields.tm_mday, digits: 2)
-        out.write(" ", months[Int(fields.tm_mon)])
-        out.write(" ", Int(fields.tm_year) + 1900, digits: 4)
-        out.write(" ", fields.tm_hour, digits: 2)
-        out.write(":", fields.tm_min, digits: 2)
-        out.write(":", fields.tm_sec, digits: 2)
-        out.writeStaticString(" GMT")
+        out.text(days[Int(fields.tm_wday)])
+        out.literal(", ", fields.tm_mday, digits: 2)
+        out.literal(" ")
+        out.text(months[Int(fields.tm_mon)])
+        out.literal(" ", Int(fields.tm_year) + 1900, digits: 4)
+        out.literal(" ", fields.tm_hour, digits: 2)
+        out.literal(":", fields.tm_min, digits: 2)
+        out.literal(":", fields.tm_sec, digits: 2)
+        out.literal(" GMT")
     }
 
     /// Reads the three forms that HTTP has had: `Sun, 06 Nov 1994 08:49:37 GMT`, `Sunday, 06-Nov-94 08:49:37 GMT` and
@@ -75,5 +76,11 @@ enum HTTPDate {
         guard midnight.isValidDate, let date = midnight.date else { return nil }
         let seconds = Int64(date.timeIntervalSince1970) + Int64(times[0] * 3600 + times[1] * 60 + times[2])
         return WallTime(milliseconds: seconds * 1000)
+    }
+}
+
+extension HeaderLines {
+    mutating func addLastModified(_ time: WallTime) {
+        add(.lastModified, atMost: HTTPDate.mostBytes) { HTTPDate.write(time, to: &$0) }
     }
 }

@@ -1,7 +1,10 @@
 // Link headers as Riak's clients write them: `</buckets/B/keys/K>; riaktag="T"`, in the oldest form `</riak/B/K>`, many
 // to a line or on lines of their own; and `</buckets/B>; rel="up"`, which names the parent bucket and stores nothing.
 
+import CoterieAPI
+import CoteriePrimitives
 import CoterieTypes
+import HTTPTypes
 import NIOCore
 
 /// Reading and writing of links.
@@ -21,22 +24,34 @@ enum LinkHeader {
         return links
     }
 
-    /// The lines that answer with `links`, behind the link to the bucket; percent-encoded.
-    static func lines(_ links: [Link], in path: BucketPath) -> [String] {
-        let bucket = PercentCoding.encode(path.bucket.readableBytesView)
-        var lines = [path.form == .oldest ? "</riak/\(bucket)>; rel=\"up\"" : "</buckets/\(bucket)>; rel=\"up\""]
-        for link in links {
-            let bucket = PercentCoding.encode(link.bucket.utf8)
-            let key = PercentCoding.encode(link.key.utf8)
+    /// Adds the lines that answer with `links`, behind the link to the bucket; percent-encoded.
+    static func add(_ links: [Link], in path: BucketPath, to headers: inout HeaderLines) {
+        var items = links.map { link in
+            let (bucket, key) = (PercentCoding.encode(link.bucket.utf8), PercentCoding.encode(link.key.utf8))
             let place = path.form == .oldest ? "/riak/\(bucket)/\(key)" : "/buckets/\(bucket)/keys/\(key)"
-            let item = "<\(place)>; riaktag=\"\(PercentCoding.encode(link.tag.utf8))\""
-            if lines[lines.count - 1].utf8.count + item.utf8.count + 2 <= lineBytes {
-                lines[lines.count - 1] += ", " + item
-            } else {
-                lines.append(item)
+            return "<\(place)>; riaktag=\"\(PercentCoding.encode(link.tag.utf8))\""
+        }[...]
+        func fill(_ out: inout ByteWriter, lineFrom start: Int) {
+            while let item = items.first, out.count - start + item.utf8.count + 2 <= lineBytes {
+                out.literal(", ")
+                out.text(items.removeFirst())
             }
         }
-        return lines
+        let room = min(lineBytes, items.reduce(0) { $0 + $1.utf8.count + 2 })
+        headers.add(.link, atMost: 32 + 3 * path.bucket.readableBytes + room) { out in
+            let start = out.count
+            out.literal(path.form == .oldest ? "</riak/" : "</buckets/")
+            path.bucket.withUnsafeReadableBytes { PercentCoding.write($0, to: &out) }
+            out.literal(">; rel=\"up\"")
+            fill(&out, lineFrom: start)
+        }
+        while let first = items.popFirst() {
+            headers.add(.link, atMost: first.utf8.count + room) { out in
+                let start = out.count
+                out.text(first)
+                fill(&out, lineFrom: start)
+            }
+        }
     }
 
     /// One link; nil for the link to the parent bucket.

@@ -21,7 +21,7 @@ struct MediaType: Hashable, Sendable {
             return true
         }
         self.charset = charset
-        text = parts.joined(separator: "; ")
+        text = parts.count == 1 ? parts[0] : parts.joined(separator: "; ")
     }
 
     /// `type/subtype` in lower case; nil where the text is something else.

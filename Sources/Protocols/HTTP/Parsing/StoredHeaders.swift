@@ -17,11 +17,11 @@ struct StoredHeaders: Sendable {
     static let metadataPrefix = "X-Riak-Meta-"
     static let indexPrefix = "X-Riak-Index-"
     /// What a read answers with unless the value has its own. Not stored, because many HTTP tools send it with every request.
-    static let defaultCacheControl = "no-cache"
+    static let defaultCacheControl: StaticString = "no-cache"
 
     /// `hasInvalidUTF8`: see `Call`.
     init(_ headers: HTTPFields, bucket: ByteBuffer, hasInvalidUTF8: Bool = false) throws(Problem) {
-        guard let contentType = headers[.contentType] else {
+        guard let contentType = headers.value(of: .contentType) else {
             throw .bad(
                 "Missing Content-Type request header: a store names its value's media type, for example "
                     + "Content-Type: application/json")
@@ -61,7 +61,7 @@ struct StoredHeaders: Sendable {
         var lines = headers.compactMap { field in
             suffix(of: field.name, behind: metadataPrefix).map { NamedValue(MetadataName.decode($0), field.value) }
         }
-        if let directives = headers[.cacheControl], directives != defaultCacheControl {
+        if let directives = headers[.cacheControl], directives != "\(defaultCacheControl)" {
             lines.removeAll(where: \.isCacheControl)
             lines.append(NamedValue(HTTPField.Name.cacheControl.rawName, directives))
         }

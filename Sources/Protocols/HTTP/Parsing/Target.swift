@@ -4,6 +4,7 @@
 // `+` in a path is a space. That is what Riak's server does (mochiweb's unquote) and what its clients' quoting means
 // (quote_plus); a plus itself is `%2B`.
 
+import CoteriePrimitives
 import NIOCore
 
 /// The path's decoded segments and the query's decoded pairs.
@@ -15,21 +16,22 @@ struct Target: Hashable, Sendable {
     init(parsing text: String) throws(Problem) {
         let bytes = ByteBuffer(string: text)
         guard text.utf8.first == UInt8(ascii: "/") else { throw .bad("the path must begin with a slash") }
-        let (mark, end) = bytes.withUnsafeReadableBytes { raw in
-            let end = raw.firstIndex(of: UInt8(ascii: "#")) ?? raw.count
-            return (raw[..<end].firstIndex(of: UInt8(ascii: "?")) ?? end, end)
+        let (mark, end, firstEscape) = bytes.withUnsafeReadableBytes { raw in
+            let end = raw.place(of: UInt8(ascii: "#"), from: 0)
+            let mark = raw[in: 0 ..< end].place(of: UInt8(ascii: "?"), from: 0)
+            let path = raw[in: 0 ..< mark]
+            return (
+                mark, end, min(path.place(of: UInt8(ascii: "%"), from: 0), path.place(of: UInt8(ascii: "+"), from: 0))
+            )
         }
         var segments: [ByteBuffer] = []
         segments.reserveCapacity(6)
         var start = 1
         // One slash at the end says nothing.
         while start < mark {
-            let (stop, isEncoded) = bytes.withUnsafeReadableBytes { raw in
-                let stop = raw[start ..< mark].firstIndex(of: UInt8(ascii: "/")) ?? mark
-                return (stop, raw[start ..< stop].contains { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") })
-            }
+            let stop = bytes.withUnsafeReadableBytes { $0[in: 0 ..< mark].place(of: UInt8(ascii: "/"), from: start) }
             let segment = bytes.getSlice(at: start, length: stop - start) ?? ByteBuffer()
-            segments.append(isEncoded ? try Self.decoded(segment, number: segments.count + 1) : segment)
+            segments.append(stop > firstEscape ? try Self.decoded(segment, number: segments.count + 1) : segment)
             start = stop + 1
         }
         self.segments = segments

@@ -15,7 +15,7 @@ import Synchronization
 /// A whole HTTP answer.
 struct Answer: Sendable {
     var status: HTTPResponse.Status
-    var headers = HTTPFields()
+    var headers = HeaderLines()
     var body: ByteBuffer
     /// Writes the rest of the body piece by piece, as fast as the client takes it.
     var more: (@Sendable (Write) async throws -> Void)?
@@ -26,7 +26,6 @@ struct Answer: Sendable {
     init(_ status: HTTPResponse.Status, body: ByteBuffer = ByteBuffer(), contentType: String? = nil) {
         self.status = status
         self.body = body
-        headers.reserveCapacity(10)
         if let contentType { headers.add(.contentType, contentType) }
     }
 
@@ -70,6 +69,12 @@ struct Answer: Sendable {
 extension HTTPFields {
     /// Adds a line without looking for others of that name, as an assignment does.
     mutating func add(_ name: HTTPField.Name, _ value: String) { append(HTTPField(name: name, value: value)) }
+
+    /// As the subscript, which joins the values even of a single line.
+    func value(of name: HTTPField.Name) -> String? {
+        let values = self[values: name]
+        return values.count > 1 ? self[name] : values.first
+    }
 }
 
 extension HTTPField.Name {

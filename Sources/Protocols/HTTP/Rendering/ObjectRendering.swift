@@ -66,14 +66,14 @@ struct ObjectRendering: Sendable {
         var body = ByteBuffer()
         body.reserveCapacity(values.reduce(64) { $0 + $1.content.value.readableBytes + 512 })
         for value in values {
-            body.writeString("\r\n--\(boundary)\r\n")
-            var headers = HTTPFields()
+            body.writeString("\r\n--\(boundary)")
+            var headers = HeaderLines()
             addHeaders(of: value.content, to: &headers)
             // Without quotes, unlike the header of an answer: so Riak writes it, and its clients read it.
-            headers[.eTag] = value.vtag
-            if let modified = value.modified { headers[.lastModified] = HTTPDate.format(modified) }
-            for field in headers { body.writeString("\(field.name.rawName): \(field.value)\r\n") }
-            body.writeString("\r\n")
+            headers.add(.eTag, value.vtag)
+            if let modified = value.modified { headers.addLastModified(modified) }
+            body.writeImmutableBuffer(headers.bytes)
+            body.writeString("\r\n\r\n")
             body.writeImmutableBuffer(value.content.value)
         }
         body.writeString("\r\n--\(boundary)--\r\n")
@@ -81,14 +81,14 @@ struct ObjectRendering: Sendable {
     }
 
     /// The headers that were stored with a value.
-    private func addHeaders(of content: Content, to headers: inout HTTPFields) {
+    private func addHeaders(of content: Content, to headers: inout HeaderLines) {
         let type = content.contentType.isEmpty ? Content.defaultContentType : content.contentType
         headers.add(
             .contentType,
             content.charset.isEmpty ? type : "\(type); charset=\(MediaType.quotedIfNeeded(content.charset))")
         if !content.contentEncoding.isEmpty { headers.add(.contentEncoding, content.contentEncoding) }
         if let expires = content.expires { headers.add(.expiry, expires.iso8601) }
-        for line in LinkHeader.lines(content.links, in: path) { headers.add(.link, line) }
+        LinkHeader.add(content.links, in: path, to: &headers)
         for pair in content.metadata {
             Self.append(StoredHeaders.metadataPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
         }
@@ -97,7 +97,7 @@ struct ObjectRendering: Sendable {
         }
     }
 
-    private static func append(_ name: String, _ value: String, to headers: inout HTTPFields) {
+    private static func append(_ name: String, _ value: String, to headers: inout HeaderLines) {
         // An encoded name is a token. A value of before there was a limit may have more headers than an answer can.
         if headers.count < 2 * Content.maxWrittenEntries, let name = HTTPField.Name(name) {
             headers.add(name, value)
@@ -107,11 +107,18 @@ struct ObjectRendering: Sendable {
 
 extension Answer {
     /// Adds the headers that every form of an object has.
+    /// - Parameter tag: one that this node has made.
     mutating func describe(_ values: StoredValues, tag: String?) {
-        headers.add(.vclock, values.context.vclock)
-        headers.add(.vary, "Accept")
-        if let tag { headers.add(.eTag, "\"\(tag)\"") }
-        if let modified = values.lastModified { headers.add(.lastModified, HTTPDate.format(modified)) }
+        headers.add(.vclock, values.context, .standard)
+        headers.add(.vary, literal: "Accept")
+        if let tag {
+            headers.add(.eTag, atMost: tag.utf8.count + 2) {
+                $0.literal("\"")
+                $0.text(tag)
+                $0.literal("\"")
+            }
+        }
+        if let modified = values.lastModified { headers.addLastModified(modified) }
         if values.values.count == 1, let stored = values.values[0].content.metadata.first(where: \.isCacheControl) {
             headers.add(.cacheControl, stored.value)
         }

@@ -77,7 +77,7 @@ extension Problem {
                 outcome == .unknown ? "\noutcome: unknown; the write may have been applied or may still appear" : ""
             answer = Answer(status, text: detail + outcome + "\n")
         }
-        for field in headers { answer.headers.append(field) }
+        for field in headers { answer.headers.add(field) }
         answer.headers[.errorCode] = code
         if let outcome { answer.headers[.outcome] = outcome.text }
         answer.headers[.vary] = "Accept"

@@ -11,55 +11,75 @@
 // and `epoch` alone. An ordered command has `ordered=true` and its `position` before `us`. A request with
 // `local_quorum` has `zone`, `zone_owners` and `zone_met` before `answers`.
 
+import CoterieAPI
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
-import NIOCore
+import HTTPTypes
 
-/// The text of a receipt.
-struct ReceiptText {
-    let layout: Layout
+/// The text of a receipt. The names of members and zones need no escaping.
+struct ReceiptText: CustomStringConvertible, Sendable {
+    private let layout: Layout
+    private let receipt: Receipt
+    /// Nil for an answer that this node gave alone.
+    private let kind: RequestKind?
+    /// Further pairs, each behind `; `.
+    var suffix = ""
 
-    func text(_ receipt: Receipt, kind: RequestKind) -> String {
-        var out = beginning(receipt.coordinator, epoch: receipt.epoch)
+    init(_ receipt: Receipt, _ kind: RequestKind, in layout: Layout) {
+        (self.receipt, self.kind, self.layout) = (receipt, kind, layout)
+    }
+
+    init(local member: MemberNumber, in layout: Layout) {
+        (receipt, kind, self.layout) = (Receipt(coordinator: member, epoch: layout.epoch), nil, layout)
+    }
+
+    var description: String { String(atMost: mostBytes) { write(to: &$0) } }
+
+    /// Fourteen numbers with their labels, and the names.
+    fileprivate var mostBytes: Int {
+        14 * (ByteWriter.mostDigits + 16) + (1 + receipt.responders.count) * (LayoutLimits.nameLength.upperBound + 24)
+            + (receipt.zone?.name.utf8.count ?? 0) + suffix.utf8.count
+    }
+
+    fileprivate func write(to out: inout ByteWriter) {
+        out.literal("coordinator=")
+        out.text(layout.name(of: receipt.coordinator))
+        out.literal("; epoch=", receipt.epoch.rawValue)
+        guard let kind else { return }
         // With no replicas it was refused before any was asked.
-        if receipt.asked.n > 0 { writeQuorums(of: receipt, isRead: kind == .read, to: &out) }
-        if let position = receipt.position { out.write("; ordered=true; position=", "\(position)") }
-        out.write("; us=", receipt.duration.microseconds)
-        return String(buffer: out)
+        if receipt.asked.n > 0 { writeQuorums(isRead: kind == .read, to: &out) }
+        if let position = receipt.position { out.literal("; ordered=true; position=", position) }
+        out.literal("; us=", receipt.duration.microseconds)
+        out.text(suffix)
     }
 
-    /// Of an answer that this node gave alone.
-    func local(_ member: MemberNumber) -> String { String(buffer: beginning(member, epoch: layout.epoch)) }
-
-    private func beginning(_ member: MemberNumber, epoch: Epoch) -> ByteBuffer {
-        var out = ByteBufferAllocator().buffer(capacity: 256)
-        out.write("coordinator=", name(member))
-        out.write("; epoch=", epoch.rawValue)
-        return out
-    }
-
-    private func writeQuorums(of receipt: Receipt, isRead: Bool, to out: inout ByteBuffer) {
+    private func writeQuorums(isRead: Bool, to out: inout ByteWriter) {
         let asked = receipt.asked
-        out.write("; n=", asked.n)
-        out.write(isRead ? "; r=" : "; w=", asked.quorum)
-        if asked.primary > 0 { out.write(isRead ? "; pr=" : "; pw=", asked.primary) }
-        if asked.durable > 0 { out.write("; dw=", asked.durable) }
-        if asked.nodeConfirms > 0 { out.write("; node_confirms=", asked.nodeConfirms) }
-        out.write("; met=", receipt.met)
-        out.write("; primaries=", receipt.metPrimary)
-        out.write("; durable=", receipt.metDurable)
+        out.literal("; n=", asked.n)
+        out.literal(isRead ? "; r=" : "; w=", asked.quorum)
+        if asked.primary > 0 { out.literal(isRead ? "; pr=" : "; pw=", asked.primary) }
+        if asked.durable > 0 { out.literal("; dw=", asked.durable) }
+        if asked.nodeConfirms > 0 { out.literal("; node_confirms=", asked.nodeConfirms) }
+        out.literal("; met=", receipt.met)
+        out.literal("; primaries=", receipt.metPrimary)
+        out.literal("; durable=", receipt.metDurable)
         if let zone = receipt.zone {
-            out.write("; zone=", zone.name)
-            out.write("; zone_owners=", zone.owners)
-            out.write("; zone_met=", zone.met)
+            out.literal("; zone=")
+            out.text(zone.name)
+            out.literal("; zone_owners=", zone.owners)
+            out.literal("; zone_met=", zone.met)
         }
         for (place, responder) in receipt.responders.enumerated() {
-            out.write(place == 0 ? "; answers=" : ",", name(responder.member))
-            out.write(":", responder.answer.text)
-            if responder.role == .fallback { out.writeStaticString(":fallback") }
+            out.literal(place == 0 ? "; answers=" : ",")
+            out.text(layout.name(of: responder.member))
+            out.literal(":")
+            out.text(responder.answer.text)
+            if responder.role == .fallback { out.literal(":fallback") }
         }
     }
+}
 
-    func name(_ number: MemberNumber) -> String { MemberNames(layout).name(number) }
+extension HeaderLines {
+    mutating func add(_ receipt: ReceiptText) { add(.receipt, atMost: receipt.mostBytes) { receipt.write(to: &$0) } }
 }

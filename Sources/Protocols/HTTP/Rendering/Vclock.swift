@@ -2,22 +2,21 @@
 // padding). Elsewhere contexts stand in the alphabet for URLs and without padding; both forms are taken wherever a context is.
 
 import CoterieCausality
+import CoteriePrimitives
+import HTTPTypes
+import NIOCore
 
 extension CausalContext {
     /// As the header has it.
     var vclock: String {
-        var text = text
-        return text.withUTF8 { digits in
-            let length = (digits.count + 3) / 4 * 4
-            return String(unsafeUninitializedCapacity: length) { out in
-                for place in 0 ..< length {
-                    let byte = place < digits.count ? digits[place] : UInt8(ascii: "=")
-                    out[place] =
-                        byte == UInt8(ascii: "-")
-                        ? UInt8(ascii: "+") : byte == UInt8(ascii: "_") ? UInt8(ascii: "/") : byte
-                }
-                return length
-            }
-        }
+        let bytes = encoded()
+        return String(atMost: ByteWriter.size(ofBase64: bytes.readableBytes)) { $0.base64(bytes, .standard) }
+    }
+}
+
+extension HeaderLines {
+    mutating func add(_ name: HTTPField.Name, _ context: CausalContext, _ form: ByteWriter.Base64Form) {
+        let bytes = context.encoded()
+        add(name, atMost: ByteWriter.size(ofBase64: bytes.readableBytes)) { $0.base64(bytes, form) }
     }
 }

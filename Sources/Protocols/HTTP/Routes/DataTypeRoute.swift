@@ -91,7 +91,7 @@ extension Routes {
     private func answer(
         toRead reply: ClientReply, _ show: (CausalObject) throws(Problem) -> Answer
     ) throws(Problem) -> Step {
-        let receipt = ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .read)
+        let receipt = ReceiptText(reply.receipt, .read, in: gateway.layout)
         return .answer(
             try receipted(receipt) { () throws(Problem) in
                 var shown = try show(Self.object(in: reply))
@@ -206,7 +206,7 @@ extension Routes {
         case .stored: problem = Self.wrongReply("a read")
         }
         problem.outcome = .notApplied
-        problem.headers[.receipt] = ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .read)
+        problem.headers[.receipt] = ReceiptText(reply.receipt, .read, in: gateway.layout).description
         throw problem
     }
 
@@ -243,7 +243,7 @@ extension Routes {
         toUpdate reply: ClientReply, of key: ObjectKey, showsObject: Bool,
         _ show: (CausalObject) throws(Problem) -> Answer
     ) throws(Problem) -> Answer {
-        try receipted(ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .write)) { () throws(Problem) in
+        try receipted(ReceiptText(reply.receipt, .write, in: gateway.layout)) { () throws(Problem) in
             switch reply.result {
             case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .write)
             case .object: throw Self.wrongReply("an update")

@@ -38,7 +38,7 @@ extension Routes {
                 let tag = isEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag
                 switch conditions.verdict(tag: tag, date: values.date) {
                 case .proceed where isEnvelope:
-                    return Self.json(values, objectKey, reply.receipt, .read, ReceiptText(layout: gateway.layout))
+                    return Self.json(values, objectKey, reply.receipt, .read, gateway.layout)
                 case .proceed: return ObjectRendering(path: path, boundary: drawName).answer(values, accept: accept)
                 case .notModified: return Self.notModified(values, tag: tag)
                 case .failed(let header):
@@ -77,10 +77,10 @@ extension Routes {
 
     /// The key as one JSON value, with the headers of any other form.
     static func json(
-        _ values: StoredValues, _ key: ObjectKey, _ receipt: Receipt, _ kind: RequestKind, _ names: ReceiptText,
+        _ values: StoredValues, _ key: ObjectKey, _ receipt: Receipt, _ kind: RequestKind, _ layout: Layout,
         status: HTTPResponse.Status = .ok
     ) -> Answer {
-        let receipt = ReceiptJSON(receipt, isWrite: kind == .write, names: MemberNames(names.layout))
+        let receipt = ReceiptJSON(receipt, isWrite: kind == .write, names: MemberNames(layout))
         let envelope = ObjectJSON(values, key: key, receipt: receipt)
         var answer = Answer(status, json: envelope, contentType: ObjectJSON.mediaType)
         answer.describe(values, tag: values.tag.map { $0 + ObjectJSON.tagSuffix })
@@ -112,14 +112,14 @@ extension Routes {
     }
 
     /// Gives an answer its receipt, a problem too.
-    func receipted(_ receipt: String, _ body: () throws(Problem) -> Answer) throws(Problem) -> Answer {
+    func receipted(_ receipt: ReceiptText, _ body: () throws(Problem) -> Answer) throws(Problem) -> Answer {
         do {
             var answer = try body()
-            answer.headers.add(.receipt, receipt)
+            answer.headers.add(receipt)
             return answer
         } catch {
             var problem = error
-            problem.headers[.receipt] = receipt
+            problem.headers[.receipt] = receipt.description
             throw problem
         }
     }

@@ -67,7 +67,7 @@ extension Routes {
         if values.values.isEmpty { return Answer(.noContent) }
         let accept = accept(of: call)
         if accept.prefersEnvelope {
-            return Self.json(values, key, receipt, .write, ReceiptText(layout: gateway.layout))
+            return Self.json(values, key, receipt, .write, gateway.layout)
         }
         // The write is done: what the client does not accept in its answer is no reason to call it refused.
         let isAcceptable = (try? ObjectRendering.check(values, accept: accept)) != nil
@@ -129,7 +129,7 @@ extension Routes {
 extension Answer {
     /// Adds what a later read sends to see this write.
     mutating func addFloor(_ context: VersionVector, of key: ObjectKey, _ receipt: Receipt) {
-        headers.add(.minContext, CausalContext(receipt.floor(context), of: key).text)
+        headers.add(.minContext, CausalContext(receipt.floor(context), of: key), .url)
     }
 
     /// For a write under a generated key.

@@ -13,10 +13,14 @@ extension Routes {
         _ receipt: Receipt, _ kind: RequestKind, _ path: BucketPath, wantsFreshness: Bool,
         _ body: () throws(Problem) -> Answer
     ) throws(Problem) -> Step {
-        let text = ReceiptText(layout: gateway.layout).text(receipt, kind: kind)
+        let text = ReceiptText(receipt, kind, in: gateway.layout)
         guard wantsFreshness, receipt.asked.n > 0 else { return .answer(try receipted(text, body)) }
         let answer = Result(catching: body)
-        return .task { [self] in .answer(try receipted(text + (await prediction(receipt, kind, path)), answer.get)) }
+        return .task { [self] in
+            var text = text
+            text.suffix = await prediction(receipt, kind, path)
+            return .answer(try receipted(text, answer.get))
+        }
     }
 
     /// The quorum that the request does not have is the bucket's.

@@ -105,17 +105,17 @@ final class Routes: @unchecked Sendable {
         }
         // Otherwise a cache may guess how long the answer stays fresh (RFC 9111, section 4.2.2).
         if call.reads, !answer.headers.contains(.cacheControl) {
-            answer.headers.add(.cacheControl, StoredHeaders.defaultCacheControl)
+            answer.headers.add(.cacheControl, literal: StoredHeaders.defaultCacheControl)
         }
         // A body may hold what a client stored. A browser must not run that as a page of this origin, which may write.
         if answer.headers.contains(.contentType) {
             if !answer.headers.contains(.contentSecurityPolicy) {
-                answer.headers.add(.contentSecurityPolicy, "sandbox")
+                answer.headers.add(.contentSecurityPolicy, literal: "sandbox")
             }
-            answer.headers.add(.xContentTypeOptions, "nosniff")
+            answer.headers.add(.xContentTypeOptions, literal: "nosniff")
         }
         if !answer.headers.contains(.receipt), !session.isStranger {
-            answer.headers.add(.receipt, ReceiptText(layout: gateway.layout).local(gateway.info.member))
+            answer.headers.add(ReceiptText(local: gateway.info.member, in: gateway.layout))
         }
         return answer
     }

@@ -95,14 +95,8 @@ extension ByteWriter {
     /// A sign, a number and the end of the line: at most 23 bytes.
     package mutating func head(_ sign: Unicode.Scalar, _ number: Int64) {
         byte(UInt8(ascii: sign))
-        if number < 0 { byte(UInt8(ascii: "-")) }
-        digits(number.magnitude)
+        decimal(number)
         endLine()
-    }
-
-    private mutating func digits(_ number: UInt64) {
-        if number >= 10 { digits(number / 10) }
-        byte(UInt8(ascii: "0") + UInt8(number % 10))
     }
 
     package mutating func endLine() { integer(UInt16(0x0d0a)) }

@@ -147,7 +147,7 @@ extension NetworkStatistics {
 }
 
 extension HTTPGateway {
-    private func name(of member: MemberNumber) -> String { layout.member(member)?.name ?? "\(member)" }
+    private func name(of member: MemberNumber) -> String { layout.name(of: member) }
 
     private func deletes(_ status: ReclaimStatus) -> NodeStatus.Deletes {
         NodeStatus.Deletes(
