@@ -1,5 +1,6 @@
 // One request from its head to the end of its answer: the steps of its route, then whether the connection goes on.
 
+import CoterieCausality
 import CoterieGateway
 import CoterieWire
 import HTTPTypes
@@ -9,11 +10,16 @@ import Tracing
 /// Confined to its connection's event loop. A request runs to its end even if its client has gone.
 final class CallRunner: @unchecked Sendable {
     private let connection: HTTPConnection
-    private let head: RequestHead
+    let head: RequestHead
     private let routes: Routes
     private let call: Call
     /// Whose span the request belongs to; nil where nobody traces.
     private let trace: ServiceContext?
+
+    /// A request that began ahead of its turn gives no answer until `takeTurn`.
+    private var isAhead = false
+    /// What such a request goes on with then, and the bytes that this holds.
+    private var held: (next: () throws -> Step, bytes: Int)?
 
     init(_ head: RequestHead, routes: Routes, on connection: HTTPConnection) {
         self.connection = connection
@@ -33,11 +39,35 @@ final class CallRunner: @unchecked Sendable {
         }
     }
 
-    func begin() {
-        run {
+    /// - Parameter isAhead: earlier requests are not answered yet. Only a read of the node then begins.
+    /// - Returns: whether the request is such a read, beside which the next one may begin.
+    func begin(isAhead: Bool = false) -> Bool {
+        self.isAhead = isAhead
+        var isRead = false
+        do {
             if let problem = head.problem { throw problem }
-            return try routes.begin(call)
+            let step = try routes.begin(call)
+            if case .perform(let request, _) = step { isRead = !request.operation.isWrite }
+            if isAhead, !isRead { held = ({ step }, 0) } else { take(step) }
+        } catch {
+            if isAhead { held = ({ throw error }, 0) } else { run { throw error } }
         }
+        return isRead && head.isBareRead && head.keepsAlive
+    }
+
+    /// All earlier requests are answered.
+    func takeTurn() {
+        isAhead = false
+        guard let (next, bytes) = held.take() else { return }
+        connection.holdResults(-bytes)
+        run(next)
+    }
+
+    private func take(_ reply: ClientReply, _ next: @escaping @Sendable (ClientReply) throws -> Step) {
+        guard isAhead else { return run { try next(reply) } }
+        let bytes = if case .object(let object) = reply.result { object.memory } else { 0 }
+        held = ({ try next(reply) }, bytes)
+        connection.holdResults(bytes)
     }
 
     private func run(_ next: () throws -> Step) {
@@ -60,9 +90,9 @@ final class CallRunner: @unchecked Sendable {
             connection.collectBody(limit) { body in self.run { try next(body.get()) } }
         case .perform(let request, let next):
             traced {
-                routes.data.perform(request, from: nil) { [self] reply in
-                    if connection.eventLoop.inEventLoop { return run { try next(reply) } }
-                    connection.eventLoop.execute { self.run { try next(reply) } }
+                routes.data.perform(request, from: isAhead ? connection.flow : nil) { [self] reply in
+                    if connection.eventLoop.inEventLoop { return take(reply, next) }
+                    connection.eventLoop.execute { self.take(reply, next) }
                 }
             }
         case .task(let work): inTask(work) { step in self.run(step.get) }
@@ -120,7 +150,7 @@ final class CallRunner: @unchecked Sendable {
     private func sendWhole(_ answer: Answer, length: Int) {
         let body = head.method == .head ? nil : answer.body
         ResponseEncoding.write(answer, framing: .length(length), body: body, to: connection.write)
-        connection.endAnswer(closing: answer.closesConnection)
+        connection.endAnswer(closing: answer.closesConnection, bytes: length)
     }
 
     private func stream(_ answer: Answer, _ more: @escaping @Sendable (Answer.Write) async throws -> Void) {

@@ -1,7 +1,8 @@
 // One client's connection behind SwiftNIO's decoder: when to read, when to begin a request, when to flush and when to close.
 //
-// Requests run one after the other, so a pipelined request sees what the one before it wrote. None begins while the client does not take
-// its answers, and nothing more is read while decoded parts wait: a client that sends without end holds a bounded amount of memory.
+// Requests run one after the other, so a pipelined request sees what the one before it wrote. Only consecutive reads of keys run side by
+// side, and are answered in their order. No request begins while the client does not take its answers, and nothing more is read while
+// decoded parts wait: a client that sends without end holds a bounded amount of memory.
 
 import CoterieAccess
 import CoteriePrimitives
@@ -73,6 +74,12 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
     private var context: ChannelHandlerContext?
     private var phase = Phase.idle
     private var parts = Deque<Part>()
+    /// The requests that have begun behind the one that is being answered.
+    private var ahead = Deque<CallRunner>()
+    /// Whether all requests in progress are reads, so that the next read may begin.
+    private var hasOnlyReads = false
+    private var window = PipelineWindow(most: 32)
+    private var isFlushPutOff = false
     private var isInputClosed = false
     private var isQuiescing = false
     private var isAdvancing = false
@@ -118,10 +125,7 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        hold.attach(to: context) { [unowned self] in
-            service.logger.warning("a client is disconnected: \(ClientHold.overBudget)")
-            abort()
-        }
+        hold.attach(to: context) { [unowned self] in closeOverBudget() }
         watchIdleness()
     }
 
@@ -136,6 +140,7 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         deadline.take()?.cancel()
         blockedStream.take()?.fail(ChannelError.ioOnClosedChannel)
         hold.end()
+        ahead.removeAll()
         advance()
     }
 
@@ -220,7 +225,7 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         isAdvancing = true
         while takePart() {}
         isAdvancing = false
-        flush()
+        if ahead.isEmpty { flush() } else { flushBehindTick() }
         guard parts.isEmpty, exchange(&isPaused, with: false) else { return }
         turns.run { self.resume() }
     }
@@ -230,20 +235,27 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         switch phase {
         case .idle: return beginRequest()
         case .collecting: return takeBodyPart()
-        case .answering: return false
+        case .answering: return hasOnlyReads && beginAhead()
         case .closing:
             parts.removeAll()
+            ahead.removeAll()
             return false
         }
     }
 
     private func beginRequest() -> Bool {
         guard isWritable else { return false }
+        if let next = ahead.popFirst() {
+            phase = .answering
+            body.begin(next.head)
+            next.takeTurn()
+            return true
+        }
         switch parts.popFirst() {
         case .head(let head):
             phase = .answering
             body.begin(head)
-            CallRunner(head, routes: logins.routes(for: head.fields), on: self).begin()
+            hasOnlyReads = CallRunner(head, routes: logins.routes(for: head.fields), on: self).begin()
         // The end of a request whose route has not asked for a body.
         case .body, .end: break
         case .malformed: refuseMalformed()
@@ -254,6 +266,25 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         }
         return true
     }
+
+    private func beginAhead() -> Bool {
+        switch parts.first {
+        case .end: parts.removeFirst()
+        case .head(let head) where head.isBareRead && ahead.count + 1 < window.size && isWritable:
+            parts.removeFirst()
+            let runner = CallRunner(head, routes: logins.routes(for: head.fields), on: self)
+            ahead.append(runner)
+            hasOnlyReads = runner.begin(isAhead: true)
+        case .head, .body, .malformed, nil: return false
+        }
+        return true
+    }
+
+    /// A large read that has begun ahead waits at the node while the client does not take its answers.
+    var flow: ClientFlow { hold.flow }
+
+    /// Counts a reply that waits for its turn, or with a negative number that its turn has come.
+    func holdResults(_ bytes: Int) { if !hold.addResults(bytes) { closeOverBudget() } }
 
     // MARK: Bodies
 
@@ -306,6 +337,15 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         hold.didFlush()
     }
 
+    /// The replies to reads that began together mostly come in one tick.
+    private func flushBehindTick() {
+        guard needsFlush, !exchange(&isFlushPutOff, with: true) else { return }
+        eventLoop.assumeIsolated().execute { [self] in
+            isFlushPutOff = false
+            flush()
+        }
+    }
+
     /// Sends a piece of a stream, and returns when the client can take more. Throws once the connection has ended.
     func send(_ piece: ByteBuffer) async throws {
         try await eventLoop.flatSubmit { [self] () -> EventLoopFuture<Void> in
@@ -320,7 +360,9 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     /// The answer to the request in progress is written.
-    func endAnswer(closing: Bool) {
+    /// - Parameter bytes: of its body, if that was whole in memory.
+    func endAnswer(closing: Bool, bytes: Int = 0) {
+        window.sent(1, bytes: bytes)
         body.end()
         lastActive = eventLoop.now
         phase = closing ? .closing : .idle
@@ -340,6 +382,11 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     // MARK: Ending
+
+    private func closeOverBudget() {
+        service.logger.warning("a client is disconnected: \(ClientHold.overBudget)")
+        abort()
+    }
 
     /// Closes at once, whatever is unsent.
     private func abort() { context?.close(promise: nil) }

@@ -77,6 +77,9 @@ struct RequestHead {
 
     var hasBody: Bool { isChunked || contentLength ?? 0 > 0 }
 
+    /// Whether the request may run beside others of its kind (section 9.3.2).
+    var isBareRead: Bool { (method == .get || method == .head) && !hasBody && !offersUpgrade }
+
     /// Whether a body could not be told from none: HTTP/1.0 has no other framing than a length (RFC 1945, section 7.2.2).
     var lacksLength: Bool { isHTTP10 && contentLength == nil }
 
