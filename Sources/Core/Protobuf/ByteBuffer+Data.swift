@@ -10,7 +10,7 @@ import NIOCore
 #endif
 
 extension ByteBuffer {
-    package init(proto data: Data) { self = data.withUnsafeBytes { ByteBuffer(bytes: $0) } }
+    package init(proto data: Data) { self = data.withUnsafeBytes { ByteBuffer(copying: $0) } }
 
     /// The readable bytes, for a field of a generated message.
     package var proto: Data { withUnsafeReadableBytes { Data($0) } }

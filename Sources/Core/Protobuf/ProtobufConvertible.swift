@@ -75,7 +75,7 @@ package func require(_ isPresent: Bool, field: Int) throws(ProtobufError) {
 }
 
 /// A number of a message as a narrower type; refuses one that does not fit.
-package func narrow<T: FixedWidthInteger>(
+@inlinable package func narrow<T: FixedWidthInteger>(
     _ number: UInt64, _ name: String, to _: T.Type = T.self
 ) throws(ProtobufError) -> T {
     guard let value = T(exactly: number) else { throw .invalid("\(name) is \(number); allowed is 0 to \(T.max)") }

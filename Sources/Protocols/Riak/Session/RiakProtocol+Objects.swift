@@ -120,7 +120,7 @@ extension RiakProtocol {
         _ code: RequestCode, _ object: CausalObject, _ key: ObjectKey, _ type: BucketType, withValues: Bool,
         _ more: (inout ByteBuffer) -> Bool
     ) throws(RiakError) -> Step {
-        var body = ByteBuffer()
+        var body = ByteBuffer(capacity: Step.usualBytes + (withValues ? object.payloadBytes : 0))
         if more(&body) {
             let stored: StoredValues
             do throws(RiakConventions.Refusal) {
@@ -135,6 +135,6 @@ extension RiakProtocol {
             }
             body.writeField(2, bytes: stored.context.encoded())
         }
-        return .answer(code) { $0.writeImmutableBuffer(body) }
+        return .answer(code, expecting: body.readableBytes + 8) { $0.writeImmutableBuffer(body) }
     }
 }

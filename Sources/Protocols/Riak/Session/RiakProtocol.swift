@@ -27,9 +27,9 @@ enum Step {
 
     /// An answer whose body `write` writes.
     static func answer(
-        _ request: RequestCode, _ write: (inout ByteBuffer) -> Void = { _ in }
+        _ request: RequestCode, expecting bytes: Int = usualBytes, _ write: (inout ByteBuffer) -> Void = { _ in }
     ) -> Step {
-        var out = ByteBuffer(capacity: usualBytes)
+        var out = ByteBuffer(capacity: bytes)
         out.writeFrame(request.answer, write)
         return .answer(out)
     }
