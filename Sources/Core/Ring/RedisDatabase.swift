@@ -1,5 +1,6 @@
 // Redis' numbered databases as buckets, and the hash slots of Redis Cluster.
 
+import CoteriePrimitives
 import NIOCore
 
 /// Where the keys of Redis' clients are stored.
@@ -17,14 +18,17 @@ package enum RedisDatabase {
         name.withUnsafeReadableBytes { hashSlot(of: $0, isEscaped: false) }
     }
 
+    /// The same of the name in a database's key, where it lies.
+    package static func hashSlot(ofKey key: borrowing ObjectKey) -> Int {
+        key.bytes.withUnsafeReadableBytes { parts(ofKey: $0).map { hashSlot(of: $0.name, isEscaped: true) } ?? 0 }
+    }
+
     /// - Parameter isEscaped: the name is as an `ObjectKey` holds it, with one more byte behind each zero.
     static func hashSlot(of name: UnsafeRawBufferPointer, isEscaped: Bool) -> Int {
         var hashed = name.indices
-        if let open = name.firstIndex(of: UInt8(ascii: "{")),
-            let close = name[open...].firstIndex(of: UInt8(ascii: "}")), close > open + 1
-        {
-            hashed = open + 1 ..< close
-        }
+        let open = name.place(of: UInt8(ascii: "{"), from: 0)
+        let close = name.place(of: UInt8(ascii: "}"), from: open)
+        if close < name.count, close > open + 1 { hashed = open + 1 ..< close }
         // CRC-16/XMODEM, a byte at a time. Its polynomial has so few terms that shifts replace a table.
         var crc: UInt16 = 0
         var place = hashed.lowerBound

@@ -5,26 +5,28 @@ import CoteriePrimitives
 import NIOCore
 
 extension Store {
-    func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 320 + key.bytes.readableBytes + object.readableBytes) {
-            $0.field(1, varint: exchange)
-            $0.field(2, varint: epoch.rawValue)
-            $0.field(3, varint: round)
-            $0.field(4, varint: UInt64(group.partition.rawValue))
-            $0.field(5, varint: UInt64(group.n))
-            $0.present(6, bytes: key.bytes)
-            $0.present(7, bytes: object)
-            if let event { $0.present(8) { event.encode(into: &$0) } }
-            $0.field(9, varint: durable ? 1 : 0)
-            if let hintFor { $0.present(10, varint: UInt64(hintFor.rawValue)) }
-            if let digest { $0.present(11, fixed64: digest) }
-            $0.field(12, varint: isPatient ? 1 : 0)
-            $0.field(13, varint: mayPutOffFsync ? 1 : 0)
-            $0.field(14, varint: isFromOldCopy ? 1 : 0)
-        }
+    var mostBytes: Int { 320 + key.bytes.readableBytes + object.readableBytes }
+
+    @inline(__always)
+    func encode(into out: inout ByteWriter) {
+        out.field(1, varint: exchange)
+        out.field(2, varint: epoch.rawValue)
+        out.field(3, varint: round)
+        out.field(4, varint: UInt64(group.partition.rawValue))
+        out.field(5, varint: UInt64(group.n))
+        out.present(6, bytes: key.bytes)
+        out.present(7, bytes: object)
+        if let event { out.present(8) { event.encode(into: &$0) } }
+        out.field(9, varint: durable ? 1 : 0)
+        if let hintFor { out.present(10, varint: UInt64(hintFor.rawValue)) }
+        if let digest { out.present(11, fixed64: digest) }
+        out.field(12, varint: isPatient ? 1 : 0)
+        out.field(13, varint: mayPutOffFsync ? 1 : 0)
+        out.field(14, varint: isFromOldCopy ? 1 : 0)
     }
 
-    init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+    @inline(__always)
+    init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var exchange: UInt64 = 0
         var epoch = Epoch(0)
         var round: UInt64 = 0
@@ -148,25 +150,28 @@ extension StoreReply {
 }
 
 extension Fetch {
-    func encode(into out: inout ByteBuffer) {
-        let varying = key.bytes.readableBytes + ByteWriter.size(floor) + (abridgement?.mostBytes ?? 0)
-        out.write(atMost: 240 + varying) {
-            $0.field(1, varint: exchange)
-            $0.field(2, varint: epoch.rawValue)
-            $0.field(3, varint: UInt64(group.partition.rawValue))
-            $0.field(4, varint: UInt64(group.n))
-            $0.present(5, bytes: key.bytes)
-            if let digest { $0.present(6, fixed64: digest) }
-            if !floor.isEmpty { $0.present(7, vector: floor) }
-            $0.field(8, varint: hints ? 1 : 0)
-            $0.field(9, zigzag: timeLeft.nanoseconds)
-            abridgement?.encode(into: &$0, fields: (projection: 10, seen: 11))
-            $0.field(12, varint: UInt64(wait.rawValue))
-            if let allowance { $0.present(15, varint: UInt64(allowance)) }
-        }
+    var mostBytes: Int {
+        240 + key.bytes.readableBytes + floor.count * ByteWriter.mostDotSize + (abridgement?.mostBytes ?? 0)
     }
 
-    init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+    @inline(__always)
+    func encode(into out: inout ByteWriter) {
+        out.field(1, varint: exchange)
+        out.field(2, varint: epoch.rawValue)
+        out.field(3, varint: UInt64(group.partition.rawValue))
+        out.field(4, varint: UInt64(group.n))
+        out.present(5, bytes: key.bytes)
+        if let digest { out.present(6, fixed64: digest) }
+        if !floor.isEmpty { out.present(7, vector: floor) }
+        out.field(8, varint: hints ? 1 : 0)
+        out.field(9, zigzag: timeLeft.nanoseconds)
+        abridgement?.encode(into: &out, fields: (projection: 10, seen: 11))
+        out.field(12, varint: UInt64(wait.rawValue))
+        if let allowance { out.present(15, varint: UInt64(allowance)) }
+    }
+
+    @inline(__always)
+    init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var exchange: UInt64 = 0
         var epoch = Epoch(0)
         var partition = PartitionIndex(0)

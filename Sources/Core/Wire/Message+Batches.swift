@@ -3,6 +3,9 @@
 import CoteriePrimitives
 import NIOCore
 
+/// Room for so many parts spares most batches the growth of their array.
+private let usualBatch = 16
+
 /// Stores for one peer, all under one epoch.
 public struct StoreBatch: Hashable, Sendable {
     public var stores: [Store]
@@ -10,17 +13,16 @@ public struct StoreBatch: Hashable, Sendable {
     public init(stores: [Store]) { self.stores = stores }
 
     func encode(into out: inout ByteBuffer) {
-        for store in stores {
-            out.writeField(1, expecting: 64 + store.key.bytes.readableBytes + store.object.readableBytes) {
-                store.encode(into: &$0)
-            }
+        out.write(atMost: stores.indices.reduce(0) { $0 + 20 + stores[$1].mostBytes }) { out in
+            for place in stores.indices { out.present(1) { stores[place].encode(into: &$0) } }
         }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         stores = []
+        stores.reserveCapacity(usualBatch)
         while try reader.next() {
-            if reader.field == 1 { stores.append(try Store(decoding: reader.message())) } else { try reader.skip() }
+            if reader.field == 1 { stores.append(try reader.message(Store.init(decoding:))) } else { try reader.skip() }
         }
     }
 }
@@ -32,15 +34,20 @@ public struct FetchBatch: Hashable, Sendable {
     public init(fetches: [Fetch]) { self.fetches = fetches }
 
     func encode(into out: inout ByteBuffer) {
-        for fetch in fetches {
-            out.writeField(1, expecting: 48 + fetch.key.bytes.readableBytes) { fetch.encode(into: &$0) }
+        out.write(atMost: fetches.indices.reduce(0) { $0 + 20 + fetches[$1].mostBytes }) { out in
+            for place in fetches.indices { out.present(1) { fetches[place].encode(into: &$0) } }
         }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         fetches = []
+        fetches.reserveCapacity(usualBatch)
         while try reader.next() {
-            if reader.field == 1 { fetches.append(try Fetch(decoding: reader.message())) } else { try reader.skip() }
+            if reader.field == 1 {
+                fetches.append(try reader.message(Fetch.init(decoding:)))
+            } else {
+                try reader.skip()
+            }
         }
     }
 }

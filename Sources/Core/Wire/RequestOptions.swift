@@ -64,7 +64,7 @@ public struct RequestOptions: Hashable, Sendable {
         set { if newValue != poll { change { $0.poll = newValue } } }
     }
     /// What is to be run in place of the operation. With a get it only reads. Its answer is `ClientReply.answer`.
-    package var procedure: Procedure? {
+    @inlinable package var procedure: Procedure? {
         get { procedures.first }
         set { procedures = newValue.map { [$0] } ?? [] }
     }
@@ -94,7 +94,7 @@ public struct RequestOptions: Hashable, Sendable {
     @usableFromInline var counts: [Counts] = []
 
     /// One or none, for the same reason.
-    private var procedures: [Procedure] = []
+    @usableFromInline var procedures: [Procedure] = []
 
     @usableFromInline struct Counts: Hashable, Sendable {
         @usableFromInline var r, w, pr, pw, dw: Quorum?

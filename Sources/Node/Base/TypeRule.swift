@@ -226,11 +226,12 @@ package enum TypeRule: Sendable {
     }
 
     /// Whether a write must win over those that were acknowledged before it began (`OperationTraits.overwrites`).
-    package func overwrites(_ operation: Operation) -> Bool {
+    /// - Parameter traits: what `check` has returned.
+    package func overwrites(_ operation: Operation, _ traits: OperationTraits?) -> Bool {
         switch (self, operation) {
         case (.siblings, _), (_, .get): false
         case (.lastWriterWins, _): true
-        case (.typed, .update(let bytes, _, _)): (try? traits(of: bytes).overwrites) ?? false
+        case (.typed, .update): traits?.overwrites ?? false
         case (.typed(let type), _): type.name == ReplicatedRegister.name
         }
     }

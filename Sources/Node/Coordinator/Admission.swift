@@ -127,9 +127,10 @@ final class Admission: NodePart {
         let traits = try rule.check(request.operation)
         if let ttl = request.options.ttl { try rule.check(ttl) }
         if let procedure = request.options.procedure { try check(procedure, of: request, rule) }
-        let options = try ResolvedOptions.resolve(
+        var options = try ResolvedOptions.resolve(
             request, traits: traits, type: type, properties: view.properties.effective(for: request.key, of: type),
             asker: member ?? me, durability: settings.durability, limits: limits)
+        options.overwrites = rule.overwrites(request.operation, traits)
         if let id = request.options.operationID,
             !options.isOrdered || !request.operation.isWrite || traits?.keepsID == true
         {

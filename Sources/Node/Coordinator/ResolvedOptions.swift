@@ -20,6 +20,8 @@ struct ResolvedOptions: Equatable {
     var timeout: TimeSpan
     /// Whether the request is an ordered command. Its quorum is then a majority of the owners, whatever was asked.
     var isOrdered = false
+    /// See `TypeRule.overwrites`.
+    var overwrites = false
     /// The node in whose zone r or w is counted; nil unless that is `local_quorum`. The request's plan sizes that quorum.
     var localAsker: MemberNumber?
     /// One bit for each owner, by its index, whose answer does not count towards r or w because it is in another zone.

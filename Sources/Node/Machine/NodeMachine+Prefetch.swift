@@ -20,7 +20,9 @@ extension NodeMachine {
         switch input {
         case .peer(.store(let store), _): expect(store.key, in: store.group, isWrite: true)
         case .peer(.fetchBatch(let batch), _):
-            for fetch in batch.fetches { expect(fetch.key, in: fetch.group, isWrite: false) }
+            for place in batch.fetches.indices {
+                expect(batch.fetches[place].key, in: batch.fetches[place].group, isWrite: false)
+            }
         case .peer(.contextQuery(let query), _):
             for asked in query.keys {
                 expect(asked.key, in: view.group(of: asked.key, in: asked.partition), isWrite: false)

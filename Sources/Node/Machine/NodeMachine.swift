@@ -183,9 +183,12 @@ public final class NodeMachine {
                 if place.isMultiple(of: Prefetch.keysAtOnce) {
                     prefetch(batch.stores[place...].prefix(Prefetch.keysAtOnce))
                 }
-                tell(
-                    replica: isAdmitted ? .store(batch.stores[place], from: member) : .held(batch.stores[place]), now,
-                    &effects)
+                if isAdmitted {
+                    replica.receive(batch.stores[place], from: member, now, &effects)
+                    routeReplicaEvents(now, &effects)
+                } else {
+                    tell(replica: .held(batch.stores[place]), now, &effects)
+                }
             }
         case _ where !isAdmitted: break
         case .fetch(let fetch):
@@ -193,7 +196,8 @@ public final class NodeMachine {
         case .fetchBatch(let batch):
             let lateness = coordinator.lateness(at: now.monotonic)
             for place in batch.fetches.indices {
-                tell(replica: .fetch(batch.fetches[place], from: member, lateness: lateness), now, &effects)
+                replica.receive(batch.fetches[place], from: member, lateness: lateness, &effects)
+                routeReplicaEvents(now, &effects)
             }
         case .contextQuery(let query) where query.exchange != 0:
             // The reply to a listing's query must arrive behind the word that a batch is chosen.

@@ -312,7 +312,7 @@ package final class Merger: NodePart {
         let isIncoming = merged.isInTheState(of: object)
         try store.apply(
             merged, over: own, encoded: isIncoming && !incoming.isFromOldCopy ? incoming.object : nil, fresh, group,
-            incoming.key)
+            incoming.key, rule)
         // If a read has merged both first, the own values stay beside what its repair brings.
         guard memory.isOn, !own.isEmpty,
             !isIncoming || (incoming.event == nil && own.siblings.anySatisfy { merged.holds($0.dot) })
@@ -419,7 +419,7 @@ package final class Merger: NodePart {
         _ merged: CausalObject, over own: CausalObject, by event: CausalEvent, _ key: ObjectKey, _ group: Group
     ) throws(StorageFailure) {
         let fresh = store.clocks.unhandled(event.run.dots + merged.context.lastDots, in: group)
-        try store.apply(merged, over: own, by: event, fresh, group, key)
+        try store.apply(merged, over: own, by: event, fresh, group, key, view.rule(of: key))
         counters.eventsTaken += 1
     }
 

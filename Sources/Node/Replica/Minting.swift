@@ -266,10 +266,10 @@ package final class Minting: NodePart {
         store.reportLeavings(of: object, rule, group, key)
         guard let alone = draft.event else {
             let encoded = object.encoded(in: &lastEncoded)
-            try store.apply(object, over: local, encoded: encoded, fresh, group, key)
+            try store.apply(object, over: local, encoded: encoded, fresh, group, key, rule)
             return AppliedWrite(object, event, encoded: encoded)
         }
-        try store.apply(object, over: local, by: alone, fresh, group, key)
+        try store.apply(object, over: local, by: alone, fresh, group, key, rule)
         return AppliedWrite(object, event, encoded: alone.encoded(), digest: store.digest(of: object, group, key))
     }
 

@@ -110,7 +110,8 @@ package final class Replica: NodePart {
         }
     }
 
-    private func receive(_ fetch: Fetch, from member: MemberNumber, lateness: TimeSpan, _ effects: inout Effects) {
+    /// - Parameter lateness: about how long the fetch has waited at this node.
+    package func receive(_ fetch: Fetch, from member: MemberNumber, lateness: TimeSpan, _ effects: inout Effects) {
         counters.fetches += 1
         if fetch.timeLeft <= lateness, !omits(.shedding) {
             // Nothing is read for it, but it is answered: a silent node would be suspected.

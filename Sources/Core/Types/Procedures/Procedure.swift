@@ -6,7 +6,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// What a request brings for the `ProcedureRunner` of the node that performs it.
-package struct Procedure: Hashable, Sendable {
+@usableFromInline package struct Procedure: Hashable, Sendable {
     /// The keys of a bucket that a user may use, by what their names begin with.
     package struct Rights: Hashable, Sendable {
         package var readable: [ByteBuffer]

@@ -53,7 +53,7 @@ final class Ranker: NodePart {
         guard coordination.isWrite, coordination.target != .none, asked.most * 2 > asked.n,
             !coordination.plan.options.isOrdered
         else { return false }
-        return coordination.plan.options.returnBody || coordination.rule.overwrites(coordination.request.operation)
+        return coordination.plan.options.returnBody || coordination.plan.options.overwrites
             // A TTL is an assignment to the key: it must replace the earlier one, and cover what was acknowledged.
             || coordination.request.options.ttl != nil && coordination.rule.isTyped
     }

@@ -46,20 +46,23 @@ package struct ClockAnnotation: Equatable {
         self.tenure = tenure
     }
 
+    /// Without an annotation, which would be a copy of the kind.
     @inline(__always)
-    func encode(into out: inout ByteBuffer) {
+    static func encode(_ kind: Kind, tenure: UInt64, into out: inout ByteBuffer) {
         switch kind {
-        case .handled(let dots, let key): write(key == nil ? 1 : 2, key, dots, into: &out)
+        case .handled(let dots, let key): write(key == nil ? 1 : 2, key, dots, tenure, into: &out)
         case .gone(let context):
-            write(3, nil, [], into: &out)
+            write(3, nil, [], tenure, into: &out)
             out.writeVersionVector(context)
-        case .handledAbsent(let dots): write(4, nil, dots, into: &out)
-        case .retired(let entries, let key): write(6, key, entries.lastDots, into: &out)
+        case .handledAbsent(let dots): write(4, nil, dots, tenure, into: &out)
+        case .retired(let entries, let key): write(6, key, entries.lastDots, tenure, into: &out)
         }
     }
 
     @inline(__always)
-    private func write(_ number: UInt8, _ key: ByteBuffer?, _ dots: [Dot], into out: inout ByteBuffer) {
+    private static func write(
+        _ number: UInt8, _ key: ByteBuffer?, _ dots: [Dot], _ tenure: UInt64, into out: inout ByteBuffer
+    ) {
         out.write(atMost: 20 + (key?.readableBytes ?? 0) + ByteWriter.mostDotSize * dots.count) {
             Self.begin(number, tenure: tenure, in: &$0)
             if let key {

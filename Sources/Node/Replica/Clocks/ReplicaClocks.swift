@@ -269,7 +269,7 @@ public final class ReplicaClocks {
     @inline(__always)
     package func note(_ kind: ClockAnnotation.Kind, in group: Group) -> ByteBuffer {
         lastNote.clear()
-        ClockAnnotation(kind, tenure: tenure(of: group)).encode(into: &lastNote)
+        ClockAnnotation.encode(kind, tenure: tenure(of: group), into: &lastNote)
         return lastNote
     }
 

@@ -132,7 +132,8 @@ package final class DiskHealth: NodePart {
     private func demand(of object: CausalObject, over own: CausalObject, _ key: ObjectKey) -> RoomDemand {
         RoomDemand(
             object, over: own, view.rule(of: key), isPatched: store.isLarge(object) && store.isLarge(own),
-            entries: layout.group(of: key).map { store.entries.changes(storing: object, key, $0) } ?? [])
+            entries: layout.group(of: key).map { store.entries.changes(storing: object, key, $0, view.rule(of: key)) }
+                ?? [])
     }
 
     /// What a write that is about to be minted has to wait for; nil if it may go on.

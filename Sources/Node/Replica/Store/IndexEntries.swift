@@ -58,8 +58,8 @@ package final class IndexEntries: NodePart {
     package func mayHaveTerms(_ key: ObjectKey) -> Bool { !view.rule(of: key).isTyped }
 
     /// What must be applied together with the object. O(siblings), and no look-up, if neither the object nor its group has terms.
-    func changes(storing object: CausalObject, _ key: ObjectKey, _ group: Group) -> [Change] {
-        guard mayHaveTerms(key) else { return [] }
+    func changes(storing object: CausalObject, _ key: ObjectKey, _ group: Group, _ rule: TypeRule) -> [Change] {
+        guard !rule.isTyped else { return [] }
         let (wanted, held) = (entries(of: object, key), held(key, group))
         if wanted.isEmpty, held.isEmpty { return [] }
         let removed = omits(.removingIndexEntries) ? [] : Self.records(of: held, besides: wanted)

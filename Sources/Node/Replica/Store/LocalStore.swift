@@ -264,10 +264,10 @@ package final class LocalStore: NodePart {
     /// - Parameter stored: what the key holds now.
     func apply(
         _ object: CausalObject, over stored: CausalObject, encoded: ByteBuffer? = nil, by event: CausalEvent? = nil,
-        _ fresh: [Dot], _ group: Group, _ key: ObjectKey
+        _ fresh: [Dot], _ group: Group, _ key: ObjectKey, _ rule: TypeRule
     ) throws(StorageFailure) {
         if isDropped(key), !object.siblings.isEmpty || encoded != nil || event != nil {
-            return try apply(object.keeping([]), over: stored, fresh, group, key)
+            return try apply(object.keeping([]), over: stored, fresh, group, key, rule)
         }
         if lost.contains(key) {
             try record(clocks.losses(in: group))
@@ -275,19 +275,18 @@ package final class LocalStore: NodePart {
         }
         guard fresh.count <= ClockAnnotation.maxDots else {
             let first = Array(fresh[..<ClockAnnotation.maxDots])
-            try apply(object, over: stored, encoded: encoded, by: event, first, group, key)
+            try apply(object, over: stored, encoded: encoded, by: event, first, group, key, rule)
             // Dots that cannot be recorded now are handled when anti-entropy brings them.
             for part in ClockAnnotation.parts(of: fresh).dropFirst() { try? record(handled: part, of: key, group) }
             return
         }
         let note = fresh.isEmpty ? ByteBuffer() : clocks.note(.handled(fresh), in: group)
-        let rule = view.rule(of: key)
         var emptied: HashRanges?
         if let remainder = object.remainder, let order = rule.hashOrdered {
             emptied = try engine.put(excerpt: object, remainder, note, group, key.bytes, order)
         } else {
             try engine.put(
-                object, encoded, by: event, note: note, with: entries.changes(storing: object, key, group), group,
+                object, encoded, by: event, note: note, with: entries.changes(storing: object, key, group, rule), group,
                 key.bytes
             ) { rule.hashOrdered }
         }
@@ -361,7 +360,7 @@ package final class LocalStore: NodePart {
             Change(
                 group: group, key: key.bytes, action: .remove, note: clocks.note(.gone(VersionVector(part)), in: group))
         }
-        try engine.apply(Batch(changes + entries.changes(storing: CausalObject(), key, group)))
+        try engine.apply(Batch(changes + entries.changes(storing: CausalObject(), key, group, view.rule(of: key))))
         clocks.update(group) { $0.forget(key.bytes, coveredBy: context) }
         changed(key, to: .absent)
     }
@@ -383,7 +382,7 @@ package final class LocalStore: NodePart {
             try remove(key, covered: kept.context, group)
             tallies.forget(group)
         } else {
-            try apply(kept, over: object, clocks.unhandled(kept.namedDots, in: group), group, key)
+            try apply(kept, over: object, clocks.unhandled(kept.namedDots, in: group), group, key, view.rule(of: key))
         }
     }
 
@@ -407,7 +406,7 @@ package final class LocalStore: NodePart {
 
     /// Makes the stored object a tombstone. That takes no dot, because every replica does the same.
     package func empty(_ object: CausalObject, of key: ObjectKey, _ group: Group) throws(StorageFailure) {
-        try apply(object.keeping([]), over: object, [], group, key)
+        try apply(object.keeping([]), over: object, [], group, key, view.rule(of: key))
     }
 
     // MARK: Lost records
@@ -468,7 +467,9 @@ package final class LocalStore: NodePart {
         clocks.takeBack(key.bytes, notIn: object, in: group)
         tallies.forget(group)
         guard object.isEmpty else {
-            return try apply(object, over: CausalObject(), clocks.unhandled(object.namedDots, in: group), group, key)
+            return try apply(
+                object, over: CausalObject(), clocks.unhandled(object.namedDots, in: group), group, key,
+                view.rule(of: key))
         }
         try record(clocks.losses(in: group))
         try remove(key, covered: VersionVector(), group)

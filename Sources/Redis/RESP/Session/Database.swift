@@ -24,5 +24,8 @@ struct Database: Sendable {
 extension Database {
     /// All keys of a database other than 0 lie together.
     @inline(__always)
-    func slot(of name: @autoclosure () -> ByteBuffer) -> Int { number == 0 ? RedisDatabase.hashSlot(of: name()) : 0 }
+    func slot(of name: ByteBuffer) -> Int { number == 0 ? RedisDatabase.hashSlot(of: name) : 0 }
+
+    @inline(__always)
+    func slot(of key: borrowing ObjectKey) -> Int { number == 0 ? RedisDatabase.hashSlot(ofKey: key) : 0 }
 }

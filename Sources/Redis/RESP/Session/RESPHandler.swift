@@ -136,7 +136,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     private func ticket(for key: ObjectKey, _ kind: Footprint<KeyMark>.Kind) -> Ticket? {
         let mark = KeyMark(key)
         let reach = Reach.key(mark, isWrite: kind != .read)
-        let footprint = Footprint(kind, key: mark, slot: client.database.slot(of: key.key))
+        let footprint = Footprint(kind, key: mark, slot: client.database.slot(of: key))
         guard answers.admits(reach), order.admits(footprint) else { return nil }
         client.statistics.commands.add(1, ordering: .relaxed)
         client.lastCommand = kind == .read ? "GET" : "SET"
