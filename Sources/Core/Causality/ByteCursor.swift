@@ -83,6 +83,7 @@ struct ByteCursor {
 
     /// A count of elements of at least `size` bytes each: never more than the bytes behind it can hold, so that it is
     /// safe to reserve memory by it.
+    @inline(__always)
     mutating func count(_ field: EncodingFault.Field, eachAtLeast size: Int) throws(EncodingFault) -> Int {
         let start = position
         let count = try varint(field)
@@ -115,17 +116,22 @@ struct ByteCursor {
         if count == 0 { return VersionVector() }
         let first = try dot()
         if count == 1 { return VersionVector(ascending: first, []) }
-        var rest: [Dot] = []
+        var (rest, last) = ([Dot](), first)
         rest.reserveCapacity(count - 1)
-        var previous = first.replica
         for _ in 1 ..< count {
-            let start = position
-            let dot = try dot()
-            guard previous < dot.replica else { throw .unordered(.entryCount, offset: start) }
-            previous = dot.replica
-            rest.append(dot)
+            last = try entry(behind: last)
+            rest.append(last)
         }
         return VersionVector(ascending: first, rest)
+    }
+
+    /// A vector's next entry.
+    @inline(__always)
+    mutating func entry(behind previous: Dot?) throws(EncodingFault) -> Dot {
+        let start = position
+        let dot = try dot()
+        if let previous, !(previous.replica < dot.replica) { throw .unordered(.entryCount, offset: start) }
+        return dot
     }
 
     /// The format version: 1 to `newest`.

@@ -35,10 +35,8 @@ extension CausalObject {
 
     /// How many bytes `encode` appends.
     public var encodedSize: Int {
-        var sum = 1 + ByteWriter.size(context) + varintSize(UInt64(siblings.count))
-        forEachHead { entry, distance, length in
-            sum += varintSize(UInt64(entry)) + varintSize(distance) + varintSize(UInt64(length)) + length
-        }
+        var (sum, heads) = (1 + ByteWriter.size(context) + varintSize(UInt64(siblings.count)), HeadEncoder())
+        siblings.visit { sum += heads.size(of: $0.dot, length: $0.payload.readableBytes, in: context) }
         return sum + (remainder?.encodedSize ?? 0)
     }
 
@@ -54,14 +52,8 @@ extension CausalObject {
     /// Writes its `encodedSize` bytes.
     public func encode(into writer: inout ByteWriter) {
         precondition(remainder == nil, "an excerpt is encoded")
-        writer.byte(Self.formatVersion)
-        writer.vector(context)
-        writer.varint(UInt64(siblings.count))
-        forEachHead { entry, distance, length in
-            writer.varint(UInt64(entry))
-            writer.varint(distance)
-            writer.varint(UInt64(length))
-        }
+        var heads = HeadEncoder(writingStartOf: context, siblings: siblings.count, into: &writer)
+        siblings.visit { heads.write($0.dot, length: $0.payload.readableBytes, in: context, into: &writer) }
         siblings.visit { $0.payload.withUnsafeReadableBytes { writer.raw($0) } }
     }
 
@@ -102,7 +94,7 @@ extension CausalObject {
     public static func peekContextAndDots(_ encoded: ByteBuffer) throws(ObjectCodecError) -> CausalSummary {
         try encoded.parse { (cursor) throws(EncodingFault) in
             let context = try cursor.objectContext()
-            let count = try headCount(at: &cursor, context)
+            let count = try headCount(at: &cursor, entries: context.count)
             var dots: [Dot] = []
             dots.reserveCapacity(count)
             try readHeads(count, at: &cursor, context) { (dot, _, _) in dots.append(dot) }
@@ -110,14 +102,36 @@ extension CausalObject {
         }
     }
 
-    /// The digest of an encoded object, without building it.
+    /// The digest of an encoded object, from its bytes where they lie. No allocation.
     public static func digest(ofEncoded encoded: ByteBuffer) throws(ObjectCodecError) -> UInt64 {
         try encoded.parse { (cursor) throws(EncodingFault) in
-            let context = try cursor.objectContext()
-            var sum = CausalDigest.hash(context)
-            let count = try headCount(at: &cursor, context)
-            try readHeads(count, at: &cursor, context) { (dot, _, _) in sum ^= CausalDigest.hash(liveDot: dot) }
+            _ = try cursor.version(newest: formatVersion)
+            let entries = try cursor.count(.entryCount, eachAtLeast: ByteWriter.leastDotSize)
+            var (again, sum, last) = (cursor, 0 as UInt64, nil as Dot?)
+            for _ in 0 ..< entries {
+                let dot = try cursor.entry(behind: last)
+                (sum, last) = (CausalDigest.hash(entry: dot, behind: sum), dot)
+            }
+            var passed = 0
+            try readHeads(headCount(at: &cursor, entries: entries), at: &cursor, entries: entries) {
+                (place) throws(EncodingFault) in
+                if place == entries - 1, let last { return last }
+                for _ in passed ..< place { _ = try again.dot() }
+                passed = place + 1
+                return try again.dot()
+            } _: { (dot, _, _) in
+                sum ^= CausalDigest.hash(liveDot: dot)
+            }
             return sum
+        }
+    }
+
+    /// The context of an encoded object. The rest is checked, and not built.
+    package static func context(ofEncoded encoded: ByteBuffer) throws(ObjectCodecError) -> VersionVector {
+        try encoded.parse { (cursor) throws(EncodingFault) in
+            let context = try cursor.objectContext()
+            try readHeads(headCount(at: &cursor, entries: context.count), at: &cursor, context) { (_, _, _) in }
+            return context
         }
     }
 
@@ -133,7 +147,7 @@ extension CausalObject {
             let sibling = Sibling(dot: context.dot(at: entry), payload: payload)
             return CausalObject(context: context, sole: sibling)
         }
-        let count = try headCount(at: &cursor, context)
+        let count = try headCount(at: &cursor, entries: context.count)
         var siblings: [Sibling] = []
         siblings.reserveCapacity(count)
         let start = buffer.readerIndex
@@ -147,29 +161,54 @@ extension CausalObject {
     }
 }
 
-extension CausalObject {
-    /// Each sibling's place among the context's entries, its distance behind that entry, and its payload's length.
-    private func forEachHead(_ body: (_ entry: Int, _ distance: UInt64, _ length: Int) -> Void) {
-        if siblings.isEmpty { return }
-        var (entry, last) = (0, context.dot(at: 0))
-        siblings.visit { sibling in
-            let (dot, length) = (sibling.dot, sibling.payload.readableBytes)
-            while last.replica != dot.replica {
-                entry += 1
-                last = context.dot(at: entry)
-            }
-            body(entry, last.counter - dot.counter, length)
-        }
+/// Writes the heads of an object, whose dots must ascend and be covered by its context.
+struct HeadEncoder {
+    private var entry = -1
+    private var last = Dot(absent: ())
+
+    init() {}
+
+    /// Writes what stands before the heads.
+    @inline(__always)
+    init(writingStartOf context: borrowing VersionVector, siblings: Int, into writer: inout ByteWriter) {
+        writer.byte(CausalObject.formatVersion)
+        writer.vector(context)
+        writer.varint(UInt64(siblings))
     }
 
+    /// Of the head and its payload.
+    @inline(__always)
+    mutating func size(of dot: Dot, length: Int, in context: borrowing VersionVector) -> Int {
+        advance(to: dot, in: context)
+        return varintSize(UInt64(entry)) + varintSize(last.counter - dot.counter) + varintSize(UInt64(length)) + length
+    }
+
+    @inline(__always)
+    mutating func write(_ dot: Dot, length: Int, in context: borrowing VersionVector, into writer: inout ByteWriter) {
+        advance(to: dot, in: context)
+        writer.varint(UInt64(entry))
+        writer.varint(last.counter - dot.counter)
+        writer.varint(UInt64(length))
+    }
+
+    @inline(__always)
+    private mutating func advance(to dot: Dot, in context: borrowing VersionVector) {
+        while entry < 0 || last.replica != dot.replica {
+            entry += 1
+            last = context.dot(at: entry)
+        }
+    }
+}
+
+extension CausalObject {
     /// How many heads follow.
-    private static func headCount(
-        at cursor: inout ByteCursor, _ context: VersionVector
+    static func headCount(
+        at cursor: inout ByteCursor, entries: Int
     ) throws(EncodingFault) -> Int {
         let place = cursor.position
         // An entry, a distance and a length of one byte each.
         let count = try cursor.count(.siblingCount, eachAtLeast: 3)
-        if count > 0, context.isEmpty {
+        if count > 0, entries == 0 {
             throw .outOfRange(.siblingCount, value: UInt64(count), allowed: 0 ... 0, offset: place)
         }
         return count
@@ -178,19 +217,28 @@ extension CausalObject {
     /// Reads the heads at the cursor, and moves it behind the payloads. `body` gets each live dot and where its payload lies, from the
     /// cursor's first byte; what it was given counts only where nothing is thrown.
     @inline(__always)
-    private static func readHeads(
+    static func readHeads(
         _ count: Int, at cursor: inout ByteCursor, _ context: VersionVector,
+        _ body: (_ dot: Dot, _ offset: Int, _ length: Int) throws(EncodingFault) -> Void
+    ) throws(EncodingFault) {
+        try readHeads(count, at: &cursor, entries: context.count, lastDot: { context.dot(at: $0) }, body)
+    }
+
+    /// - Parameter lastDot: the context's entry at a place. The places that it is asked for ascend strictly.
+    @inline(__always)
+    private static func readHeads(
+        _ count: Int, at cursor: inout ByteCursor, entries: Int, lastDot: (Int) throws(EncodingFault) -> Dot,
         _ body: (_ dot: Dot, _ offset: Int, _ length: Int) throws(EncodingFault) -> Void
     ) throws(EncodingFault) {
         if count == 0 { return }
         // Where heads are missing, reading them says so below.
         var payload = cursor.end(ofVarints: 3 * count)
-        var (entry, last, previous) = (0, context.dot(at: 0), 0 as UInt64)
+        var (entry, last, previous) = (-1, Dot(absent: ()), 0 as UInt64)
         for _ in 0 ..< count {
             let start = cursor.position
-            let next = Int(try cursor.varint(.siblingEntry, in: 0 ... UInt64(context.count - 1)))
+            let next = Int(try cursor.varint(.siblingEntry, in: 0 ... UInt64(entries - 1)))
             guard next >= entry else { throw .unordered(.siblingEntry, offset: start) }
-            if next > entry { (entry, last, previous) = (next, context.dot(at: next), 0) }
+            if next > entry { (entry, last, previous) = (next, try lastDot(next), 0) }
             let distance = try cursor.varint(.siblingDistance, in: 0 ... last.counter - 1)
             let length = try cursor.varint(.payloadLength)
             let counter = last.counter - distance

@@ -58,11 +58,12 @@ public enum CausalDigest {
 
     static func hash(_ context: VersionVector) -> UInt64 {
         var chain: UInt64 = 0
-        for position in 0 ..< context.count {
-            chain = hash(context.dot(at: position), key: HashKey(contextDomain, chain))
-        }
+        for position in 0 ..< context.count { chain = hash(entry: context.dot(at: position), behind: chain) }
         return chain
     }
+
+    /// - Parameter chain: the hash of the context's earlier entries.
+    static func hash(entry: Dot, behind chain: UInt64) -> UInt64 { hash(entry, key: HashKey(contextDomain, chain)) }
 
     private static func hash(_ dot: Dot, key: HashKey) -> UInt64 {
         let member = UInt64(dot.replica.incarnation.sub) << 32 | UInt64(dot.replica.member.rawValue)

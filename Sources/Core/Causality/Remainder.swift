@@ -3,8 +3,6 @@
 //
 // What must hold: **an excerpt is never encoded.** Its context would remove all that it leaves out.
 
-import NIOCore
-
 /// What an excerpt leaves out, and what its store needs to write it back.
 package final class Remainder: Hashable, Sendable {
     /// How many entries were left out; at least one.
@@ -16,10 +14,10 @@ package final class Remainder: Hashable, Sendable {
     package let elements: Int
     /// The entries that were loaded, and the records that they came from.
     package let loaded: SiblingList
-    package let records: ByteBuffer
+    package let records: any Sendable
 
     package init(
-        count: Int, payloadBytes: Int, digest: UInt64, elements: Int, loaded: SiblingList, records: ByteBuffer
+        count: Int, payloadBytes: Int, digest: UInt64, elements: Int, loaded: SiblingList, records: any Sendable
     ) {
         (self.count, self.payloadBytes, self.digest) = (count, payloadBytes, digest)
         (self.elements, self.loaded, self.records) = (elements, loaded, records)
@@ -37,16 +35,6 @@ extension CausalObject {
 
     /// The live entries, including those that an excerpt leaves out.
     package var entryCount: Int { siblings.count + (remainder?.count ?? 0) }
-
-    /// These siblings, which ascend, under the least context that covers them.
-    package init(holding siblings: [Sibling]) {
-        var context = VersionVector()
-        for place in siblings.indices
-        where place + 1 == siblings.count || siblings[place + 1].dot.replica != siblings[place].dot.replica {
-            context.observe(siblings[place].dot)
-        }
-        self.init(context: context, siblings: siblings)
-    }
 
     /// An object without siblings.
     package init(seen context: VersionVector) { self.init(context: context, siblings: []) }

@@ -65,7 +65,7 @@ package final class Reader: NodePart {
             if cost > allowance { return refuse(fetch, needing: cost, member, &effects) }
         }
         if let part = fetch.abridgement?.projection?.part, store.hasSoundPages(group, key) {
-            return answer(fetch, from: store.engine.get(part.hashes, group, key.bytes), member, &effects)
+            return answer(fetch, from: store.engine.excerpt(part.hashes, group, key.bytes), member, &effects)
         }
         // Pages pay only where entries are looked up.
         switch store.engine.find(
@@ -117,12 +117,25 @@ package final class Reader: NodePart {
 
     func answer(_ fetch: Fetch, _ status: FetchReply.Status, _ member: MemberNumber, _ effects: inout Effects) {
         if case .same = status { counters.digestHits += 1 }
+        let (epoch, round) = (layout.epoch, view.rounds.current)
+        let (handled, hasLosses) = (
+            store.clocks.handled(of: fetch.floor, in: fetch.group), store.clocks.hasLosses(in: fetch.group)
+        )
+        if status.content == nil {
+            for place in max(0, open.count - 8) ..< open.count
+            where open[place].member == member && open[place].reply.others.count < Self.mostInReply
+                && open[place].reply.epoch == epoch && open[place].reply.round == round
+                && open[place].reply.hasLosses == hasLosses && open[place].reply.status == status
+                && open[place].reply.handled == handled
+            {
+                return open[place].reply.others.append(fetch.exchange)
+            }
+        }
         var reply = FetchReply(
-            exchange: fetch.exchange, epoch: layout.epoch, round: view.rounds.current,
-            status: projected(status, for: fetch),
-            handled: store.clocks.handled(of: fetch.floor, in: fetch.group))
-        reply.hasLosses = store.clocks.hasLosses(in: fetch.group)
-        guard let bytes = reply.status.content?.readableBytes else { return collect(reply, for: member) }
+            exchange: fetch.exchange, epoch: epoch, round: round, status: projected(status, for: fetch),
+            handled: handled)
+        reply.hasLosses = hasLosses
+        guard let bytes = reply.status.content?.readableBytes else { return open.append((member, reply)) }
         if let allowance = fetch.allowance, bytes > allowance { return refuse(fetch, needing: bytes, member, &effects) }
         effects.append(.send(.fetchReply(reply), to: member))
     }
@@ -142,14 +155,6 @@ package final class Reader: NodePart {
             exchange: fetch.exchange, epoch: layout.epoch, round: view.rounds.current, status: .refused(.overloaded))
         reply.storedBytes = UInt32(clamping: bytes)
         effects.append(.send(.fetchReply(reply), to: member))
-    }
-
-    private func collect(_ reply: consuming FetchReply, for member: MemberNumber) {
-        for place in open.indices.suffix(8)
-        where open[place].member == member && open[place].reply.others.count < Self.mostInReply {
-            if open[place].reply.saysTheSame(as: reply) { return open[place].reply.others.append(reply.exchange) }
-        }
-        open.append((member, reply))
     }
 
     func sendReplies(_ effects: inout Effects) {
@@ -195,7 +200,7 @@ package final class Reader: NodePart {
         return switch store.engine.find(group, asked.key.bytes, pagedBy: { nil }) {
         case .known(let object, _): object.context
         case .read(.absent): VersionVector()
-        case .read(.found(let bytes)): (try? CausalObject(decoding: bytes))?.context
+        case .read(.found(let bytes)): try? CausalObject.context(ofEncoded: bytes)
         case .read(.pending), .read(.corrupt): nil
         }
     }
@@ -226,13 +231,6 @@ package final class Reader: NodePart {
         case .corrupt: reply(.failed(Failure(.corrupt, "the record of the key is lost here")), to: token, &effects)
         case let local: reply(.object(local.known), to: token, &effects)
         }
-    }
-}
-
-extension FetchReply {
-    fileprivate func saysTheSame(as other: borrowing FetchReply) -> Bool {
-        status == other.status && epoch == other.epoch && round == other.round && hasLosses == other.hasLosses
-            && handled == other.handled
     }
 }
 

@@ -83,6 +83,22 @@ extension TestCluster {
         #expect(cluster.holds(size))
     }
 
+    @Test(arguments: [false, true]) func aSetStaysInMemoryOnlyWhileItIsReadWhole(isRead: Bool) throws {
+        let cluster = try TestCluster.withSet(of: 1_000, isCached: true)
+        for number in 0 ..< 100 {
+            #expect(cluster.call(1 + number % 3, add(1_000 + number ..< 1_001 + number)).isStored)
+            if number % 4 == 0 { #expect(cluster.call(1, remove(number ..< number + 1)).isStored) }
+            if isRead, number % 20 == 0 {
+                #expect(cluster.call(1, get("k", type: "sets") { $0.r = .all }).object != nil)
+            }
+        }
+        // An update of a cached set reads no record.
+        let before = cluster.readBytes
+        #expect(cluster.call(1, add(5 ..< 6)).isStored)
+        #expect((cluster.readBytes == before) == isRead)
+        #expect(cluster.count() == 1_075 && cluster.holds(1_075))
+    }
+
     @Test func thePagesOfASetMakeTheWhole() throws {
         let cluster = try TestCluster.withSet(of: 1_000)
         let pages = (1 ... 7).flatMap { cluster.elements(.entries(HashRanges(page: $0, of: 7)!)) ?? [] }

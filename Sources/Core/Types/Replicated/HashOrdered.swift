@@ -29,13 +29,26 @@ extension HashOrdered {
     package static func hash(of entry: Sibling) -> UInt32 { hash(ofEntry: entry.payload) }
 
     private static func hash(ofEntry payload: ByteBuffer) -> UInt32 {
-        payload.withUnsafeReadableBytes { Sibling.isTTLMark($0) ? HashRanges.ofTTLMarks : hash(of: $0) }
+        payload.withUnsafeReadableBytes { hash(ofEntry: $0) }
+    }
+
+    /// Also of a mark of the key's TTL.
+    @inline(__always)
+    package static func hash(ofEntry payload: UnsafeRawBufferPointer) -> UInt32 {
+        Sibling.isTTLMark(payload) ? HashRanges.ofTTLMarks : hash(of: payload)
+    }
+
+    /// The entries that have one of these hashes, ascending.
+    package static func entries(of hashes: HashRanges, in outline: Outline) -> [Sibling] {
+        var found: [Sibling] = []
+        outline.visit { if hashes.contains(hash(ofEntry: $1)) { found.append(outline[$0]) } }
+        return found
     }
 
     /// The hashes of all that an event touches; nil if the event does not tell.
     package static func hashes(touchedBy event: CausalEvent) -> HashRanges? {
         guard event.joined.isEmpty, event.droppedHashes.count == event.dropped.count else { return nil }
-        let written = event.payloads.map(hash(ofEntry:))
+        let written = event.payloads.map { hash(ofEntry: $0) }
         return HashRanges(hashes: event.droppedHashes + written)
     }
 
@@ -91,7 +104,7 @@ package enum CollectionPart: Hashable, Sendable {
 
 extension ReplicatedSet: HashOrdered {
     package static func hash(of payload: UnsafeRawBufferPointer) -> UInt32 {
-        HashRanges.hash(of: UnsafeRawBufferPointer(rebasing: payload.dropFirst()))
+        HashRanges.hash(of: payload[in: min(1, payload.count) ..< payload.count])
     }
 
     package static func names(in operation: ByteBuffer) -> [ByteBuffer]? {
@@ -99,7 +112,8 @@ extension ReplicatedSet: HashOrdered {
     }
 
     package static func count(of object: CausalObject) -> Int {
-        NameTable(object.withoutTTLMarks.siblings.lazy.map(\.payload)).count
+        let entries = object.withoutTTLMarks.siblings
+        return entries.count < 2 ? entries.count : NameTable(entries.lazy.map(\.payload)).count
     }
 }
 

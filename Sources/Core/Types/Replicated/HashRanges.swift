@@ -28,7 +28,12 @@ package struct HashRanges: Hashable, Sendable {
     private init(ranges: [Range<UInt32>]) { self.ranges = ranges }
 
     package init(hashes: [UInt32]) {
-        ranges = Set(hashes).sorted().filter { $0 < Self.end }.map { $0 ..< $0 + 1 }
+        var ranges: [Range<UInt32>] = []
+        for hash in hashes.count > 1 ? hashes.sorted() : hashes where hash < Self.end && ranges.last?.lowerBound != hash
+        {
+            ranges.append(hash ..< hash + 1)
+        }
+        self.ranges = ranges
     }
 
     package init(names: [ByteBuffer]) { self.init(hashes: names.map { $0.withUnsafeReadableBytes(Self.hash) }) }

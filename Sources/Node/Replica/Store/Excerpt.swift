@@ -5,6 +5,7 @@
 // The count has four bytes, and so has the length before the head and each page.
 
 import CoterieCausality
+import CoteriePrimitives
 import CoterieStorage
 import CoterieTypes
 import NIOCore
@@ -20,17 +21,22 @@ struct Excerpt {
     static func encoded(_ hashes: HashRanges, head: ByteBuffer, pages: [(number: UInt32, bytes: ByteBuffer)])
         -> ByteBuffer
     {
-        var out = ByteBuffer(bytes: [mark])
-        out.reserveCapacity(pages.reduce(64 + head.readableBytes) { $0 + 8 + $1.bytes.readableBytes })
-        out.writeInteger(UInt32(2 * hashes.ranges.count))
-        for bound in hashes.bounds { out.writeInteger(bound) }
-        out.writeInteger(UInt32(head.readableBytes))
-        out.writeImmutableBuffer(head)
-        for page in pages {
-            out.writeMultipleIntegers(page.number, UInt32(page.bytes.readableBytes))
-            out.writeImmutableBuffer(page.bytes)
+        let size = pages.reduce(9 + 8 * hashes.ranges.count + head.readableBytes) { $0 + 8 + $1.bytes.readableBytes }
+        return ByteBuffer(atMost: size) { out in
+            out.byte(mark)
+            out.integer(UInt32(2 * hashes.ranges.count))
+            for range in hashes.ranges {
+                out.integer(range.lowerBound)
+                out.integer(range.upperBound)
+            }
+            out.integer(UInt32(head.readableBytes))
+            out.raw(head)
+            for page in pages {
+                out.integer(page.number)
+                out.integer(UInt32(page.bytes.readableBytes))
+                out.raw(page.bytes)
+            }
         }
-        return out
     }
 
     /// Nil for any other bytes, after a look at the first.
@@ -42,6 +48,7 @@ struct Excerpt {
             let head = bytes.readLengthPrefixedSlice(as: UInt32.self).flatMap(StoredHead.init(decoding:))
         else { return nil }
         var pages: [(number: UInt32, bytes: ByteBuffer)] = []
+        pages.reserveCapacity(hashes.ranges.count)
         while let number = bytes.readInteger(as: UInt32.self), let page = bytes.readLengthPrefixedSlice(as: UInt32.self)
         {
             pages.append((number, page))
@@ -50,21 +57,21 @@ struct Excerpt {
     }
 
     /// The entries of the hashes, with a remainder unless they are all.
-    /// - Parameter bytes: what this was decoded from.
-    func object(of bytes: ByteBuffer, by order: any HashOrdered.Type) throws(RecordFault) -> CausalObject {
+    func object(by order: any HashOrdered.Type) throws(RecordFault) -> CausalObject {
         let head = records.head
-        let entries = try records.entries(near: hashes).filter { hashes.contains(order.hash(of: $0)) }
+        let pages = try records.open(hashes)
+        let entries = pages.entries(of: hashes, by: order)
         guard entries.count <= head.entries, entries.allSatisfy({ head.context.covers($0.dot) }) else {
             throw RecordFault(reason: "a page is newer than its head")
         }
-        var object = CausalObject(seen: head.context).keeping(entries.sorted { $0.dot < $1.dot })
+        var object = CausalObject(seen: head.context).keeping(entries)
         guard entries.count < head.entries else {
             guard object.digest == head.digest else { throw RecordFault(reason: "a page is older than its head") }
             return object
         }
         object.remainder = Remainder(
             count: head.entries - entries.count, payloadBytes: head.payloadBytes - object.payloadBytes,
-            digest: head.digest ^ object.digest, elements: head.elements, loaded: object.siblings, records: bytes)
+            digest: head.digest ^ object.digest, elements: head.elements, loaded: object.siblings, records: pages)
         return object
     }
 }

@@ -18,6 +18,8 @@ final class KnownObject {
     var paged: PagedRecords?
     /// The object was found unfit for pages (`EntryPage.isCrowded`).
     var isCrowded = false
+    /// See `ObjectStore.object(forUpdate:_:pagedBy:)`.
+    var updatesSinceUse = 0
     /// The patches on the base, in order.
     var patches: [Patch]
     /// The object's generation, and the bytes that it counts for there; nil if it is in none.

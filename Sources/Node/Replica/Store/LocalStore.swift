@@ -80,7 +80,7 @@ package final class LocalStore: NodePart {
         -> LocalObject
     {
         guard let part, hasSoundPages(group, key) else { return load(group, key, &effects) }
-        return interpret(engine.get(part.hashes, group, key.bytes), key, &effects)
+        return interpret(engine.excerpt(part.hashes, group, key.bytes), key, &effects)
     }
 
     /// One lost page makes the whole object lost, so its other pages must not be used.
@@ -97,7 +97,12 @@ package final class LocalStore: NodePart {
         guard engine.takesExcerpts(group, key.bytes), !pins.contains(key),
             let hashes = view.rule(of: key).hashOrdered.flatMap(touched)
         else { return load(group, key, &effects) }
-        return load(.entries(hashes), group, key, &effects)
+        if let known = engine.object(forUpdate: group, key.bytes, pagedBy: { view.rule(of: key).labelling }) {
+            return .object(known)
+        }
+        // One lost page makes the whole object lost.
+        guard !lost.contains(key) else { return load(group, key, &effects) }
+        return interpret(engine.excerpt(CollectionPart.entries(hashes).hashes, group, key.bytes), key, &effects)
     }
 
     /// Decodes a record. One that cannot be read is noted as lost, and is never taken for absent.
@@ -126,7 +131,7 @@ package final class LocalStore: NodePart {
             guard let excerpt = Excerpt(decoding: bytes), let order = view.rule(of: key).hashOrdered else {
                 throw RecordFault(reason: "the record of \(key) is no object: \(fault)")
             }
-            return .object(try excerpt.object(of: bytes, by: order))
+            return .object(try excerpt.object(by: order))
         } catch {
             recordIsLost(key, error, &effects)
             return .corrupt

@@ -86,25 +86,30 @@ extension ObjectStore {
     func read(_ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], _ get: (Group, ByteBuffer) -> ReadResult)
         -> ReadResult
     {
-        result(of: Self.reading(group, key, numbers, get))
+        result(of: self.reading(group, key, numbers, get))
     }
 
     /// Reads an `Excerpt` if the object lies in pages, and otherwise the whole object.
     func get(_ hashes: HashRanges, _ group: Group, _ key: ByteBuffer) -> ReadResult {
-        pages.isPaged(group, key) ? result(of: reading(hashes, group, key)) : get(group, key)
+        pages.isPaged(group, key) ? excerpt(hashes, group, key) : get(group, key)
     }
 
-    private func reading(_ hashes: HashRanges?, _ group: Group, _ key: ByteBuffer) -> ReadingsOfParts.Reading {
-        let hashes = pages.isPaged(group, key) ? hashes : nil
+    /// The same of an object that is known to lie in pages.
+    func excerpt(_ hashes: HashRanges, _ group: Group, _ key: ByteBuffer) -> ReadResult {
+        result(of: reading(ofPaged: hashes, group, key))
+    }
+
+    /// - Parameter hashes: nil reads the whole object, which need not lie in pages then.
+    private func reading(ofPaged hashes: HashRanges?, _ group: Group, _ key: ByteBuffer) -> ReadingsOfParts.Reading {
         let numbers = hashes.map { pages.numbers(of: $0, group, key) } ?? patchNumbers(group, key)
-        var reading = Self.reading(group, key, numbers) { engine.get($0, $1) }
+        var reading = self.reading(group, key, numbers) { engine.get($0, $1) }
         reading.hashes = hashes
         return reading
     }
 
     /// Returns nil if all records are in memory, sound, and those of `known`. They then need no assembling, and `known` stays cached.
     func read(_ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], unless known: KnownObject) -> ReadResult? {
-        let reading = Self.reading(group, key, numbers, engine.get)
+        let reading = self.reading(group, key, numbers, engine.get)
         guard reading.isOf(known) else { return result(of: reading) }
         remember(known, group, key)
         return nil
@@ -117,12 +122,14 @@ extension ObjectStore {
         return .pending(ticket)
     }
 
-    private static func reading(
+    private func reading(
         _ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], _ get: (Group, ByteBuffer) -> ReadResult
     ) -> ReadingsOfParts.Reading {
-        var parts: [ReadResult?] = [get(group, key)]
+        var parts: [ReadResult?] = []
+        parts.reserveCapacity(1 + numbers.count)
+        parts.append(get(group, key))
         if let patches = PatchKey.group(of: group) {
-            for number in numbers { parts.append(get(patches, PatchKey.key(key, number))) }
+            for number in numbers { parts.append(get(patches, pages.sought(key, number))) }
         }
         return ReadingsOfParts.Reading(group: group, key: key, numbers: numbers, parts: parts)
     }
@@ -141,7 +148,8 @@ extension ObjectStore {
                 continue
             }
             // The object was written meanwhile, so it is read again.
-            let again = self.reading(reading.hashes, reading.group, reading.key)
+            let hashes = pages.isPaged(reading.group, reading.key) ? reading.hashes : nil
+            let again = self.reading(ofPaged: hashes, reading.group, reading.key)
             if again.parts.contains(where: { $0?.isPending == true }) {
                 readings.begin(again, for: ticket)
             } else {

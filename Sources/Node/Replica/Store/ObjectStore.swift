@@ -65,6 +65,7 @@ final class ObjectStore {
 
     private func paged(_ group: Group, _ key: ByteBuffer, by labelling: () -> (any Labelling.Type)?) -> KnownObject? {
         guard let found = known[group, key] else { return nil }
+        found.updatesSinceUse = 0
         if !found.object.siblings.isPaged, let labelling = labelling() {
             found.object.page(by: labelling)
             remember(found, group, key)
@@ -83,12 +84,29 @@ final class ObjectStore {
             ? object.digest : known[group, key].map { object.digest(near: $0.object, whoseDigestIs: $0.digest) }
     }
 
-    /// Whether a write should load an excerpt: the object lies in pages, and is not cached.
+    /// Whether a write can do with an excerpt.
     @inline(__always)
     func takesExcerpts(_ group: Group, _ key: ByteBuffer) -> Bool {
-        pages.isPaged(group, key) && known[group, key] == nil
-            && !crowded.contains(KnownObjects.Place(group: group, key: key))
+        pages.isPaged(group, key) && !crowded.contains(KnownObjects.Place(group: group, key: key))
     }
+
+    /// The cached object, for a write that could do with an excerpt. Keeping the whole up to date costs more with its size, and an
+    /// excerpt does not. So an object that only such writes have used for a while is dropped.
+    func object(forUpdate group: Group, _ key: ByteBuffer, pagedBy labelling: () -> (any Labelling.Type)?)
+        -> CausalObject?
+    {
+        guard let found = known[group, key] else { return nil }
+        let updates = found.updatesSinceUse + 1
+        guard updates <= Self.mostUpdatesSinceUse else {
+            forget(group, key)
+            return nil
+        }
+        defer { found.updatesSinceUse = updates }
+        return paged(group, key, by: labelling)?.object
+    }
+
+    /// About what assembling an object of a thousand entries again costs, in the surcharges of such writes.
+    static let mostUpdatesSinceUse = 64
 
     /// About how many bytes a request for the key loads or moves. A part of an object that is in memory counts as one entry of average size.
     func cost(_ group: Group, _ key: ByteBuffer, isWhole: Bool) -> Int {
@@ -162,13 +180,13 @@ final class ObjectStore {
         excerpt object: CausalObject, _ remainder: Remainder, _ note: ByteBuffer, _ group: Group, _ key: ByteBuffer,
         _ order: any HashOrdered.Type
     ) throws(StorageFailure) -> HashRanges? {
-        guard let records = Excerpt(decoding: remainder.records)?.records else {
-            preconditionFailure("a remainder without its records")
-        }
-        let rewrite = records.rewrite(
+        guard let open = remainder.records as? OpenPages else { preconditionFailure("a remainder without its pages") }
+        let written = open.changed(
             dropping: remainder.loaded.lacking(in: object.siblings),
-            adding: object.siblings.lacking(in: remainder.loaded), to: object, digest: object.digest,
-            pageBytes: pages.pageBytes, by: order)
+            adding: object.siblings.lacking(in: remainder.loaded), pageBytes: pages.pageBytes, by: order)
+        let others = remainder.elements - order.count(of: object.keeping(Array(remainder.loaded)))
+        let head = StoredHead(of: object, digest: object.digest, elements: others + order.count(of: object))
+        let rewrite = PagedRecords.Rewrite(written, head, pageBytes: pages.pageBytes)
         try pages.write(rewrite, note: note, group, key)
         replaced(group, key)
         if rewrite.isCrowded { crowded.insert(KnownObjects.Place(group: group, key: key.detached)) }
@@ -191,10 +209,7 @@ final class ObjectStore {
         guard let (change, isTold) = stored.change(to: object, by: event),
             change.added.siblings.count <= max(16, object.siblings.count / 2),
             stored.paged?.isSparse(pageBytes: pages.pageBytes) == false,
-            let rewrite = stored.paged?.rewrite(
-                dropping: change.dropped.compactMap(stored.object.sibling), adding: Array(change.added.siblings),
-                to: object, digest: change.digest(after: stored.digest, stored.object.context),
-                pageBytes: pages.pageBytes, by: order), !rewrite.isCrowded
+            let rewrite = rewrite(of: stored, by: change, to: object, order), !rewrite.isCrowded
         else { return false }
         try pages.write(rewrite, note: note, group, key)
         readings.changed(key, group)
@@ -204,6 +219,22 @@ final class ObjectStore {
         (stored.digest, stored.baseBytes) = (rewrite.head.digest, stored.paged?.bytes ?? 0)
         remember(stored, group, key)
         return true
+    }
+
+    private func rewrite(
+        of stored: KnownObject, by change: ObjectPatch, to object: CausalObject, _ order: any HashOrdered.Type
+    ) -> PagedRecords.Rewrite? {
+        let (dropped, added) = (change.dropped.compactMap(stored.object.sibling), Array(change.added.siblings))
+        let hashes = HashRanges(hashes: (dropped + added).map { order.hash(of: $0) })
+        guard let records = stored.paged, let open = try? records.open(hashes) else { return nil }
+        var part = object.keeping(open.entries(of: hashes, by: order))
+        let others = records.head.elements - order.count(of: part)
+        part.apply(change)
+        let digest = change.digest(after: stored.digest, stored.object.context)
+        return PagedRecords.Rewrite(
+            open.changed(dropping: dropped, adding: added, pageBytes: pages.pageBytes, by: order),
+            StoredHead(of: object, digest: digest, elements: others + order.count(of: part)), pageBytes: pages.pageBytes
+        )
     }
 
     /// Writes all pages anew. Returns false if the object is unfit for pages.

@@ -7,10 +7,18 @@ import CoterieTypes
 import NIOCore
 
 /// The sub-keys of paged objects in an engine.
-struct PageStore {
-    let engine: any StorageEngine
+final class PageStore {
+    private let engine: any StorageEngine
     /// A page is split when it has more.
     let pageBytes: Int
+    private var soughtKeys = ReusedBuffer()
+
+    init(engine: any StorageEngine, pageBytes: Int) { (self.engine, self.pageBytes) = (engine, pageBytes) }
+
+    /// The key of a page or a patch, for a look-up that seldom keeps it.
+    func sought(_ key: ByteBuffer, _ number: UInt32) -> ByteBuffer {
+        soughtKeys.next(atMost: key.readableBytes + PatchKey.overhead) { PatchKey.write(key, number, into: &$0) }
+    }
 
     /// Whether the object is stored in pages. Looks at the index alone.
     @inline(__always)
@@ -20,7 +28,7 @@ struct PageStore {
     }
 
     private func number(from least: UInt32, of key: ByteBuffer, in pages: Group) -> UInt32? {
-        engine.keys(in: pages, from: PatchKey.key(key, least), limit: 1).first.flatMap {
+        engine.keys(in: pages, from: sought(key, least), limit: 1).first.flatMap {
             PatchKey.number(in: $0, of: key)
         }
     }
@@ -29,6 +37,7 @@ struct PageStore {
     func numbers(of hashes: HashRanges, _ group: Group, _ key: ByteBuffer) -> [UInt32] {
         guard let pages = PatchKey.group(of: group) else { return [] }
         var numbers: [UInt32] = []
+        numbers.reserveCapacity(hashes.ranges.count)
         for range in hashes.ranges {
             while numbers.last ?? 0 < range.upperBound,
                 let next = number(from: max(numbers.last ?? 0, range.lowerBound) + 1, of: key, in: pages)
@@ -45,8 +54,8 @@ struct PageStore {
         _ key: ByteBuffer
     ) throws(StorageFailure) {
         let head = Change(group: group, key: key, action: .put(rewrite.head.encoded()), note: note)
-        let removed = Set(replaced).subtracting(rewrite.pages.map(\.number)).sorted()
-        try engine.apply(Batch([head] + changes(writing: rewrite.pages, removing: removed, group, key)))
+        let removed = replaced.isEmpty ? [] : Set(replaced).subtracting(rewrite.pages.map(\.number)).sorted()
+        try engine.apply(Batch(changes(of: head, writing: rewrite.pages, removing: removed, group, key)))
     }
 
     /// The object stays the same, so the head is not written. False if nothing has changed; a disk that refuses keeps the empty pages.
@@ -56,11 +65,18 @@ struct PageStore {
     }
 
     private func changes(
-        writing written: [(number: UInt32, bytes: ByteBuffer)], removing removed: [UInt32], _ group: Group,
+        of head: Change? = nil, writing written: [(number: UInt32, bytes: ByteBuffer)], removing removed: [UInt32],
+        _ group: Group,
         _ key: ByteBuffer
     ) -> [Change] {
         guard let pages = PatchKey.group(of: group) else { preconditionFailure("a hint has no pages") }
-        return written.map { Change(group: pages, key: PatchKey.key(key, $0.number), action: .put($0.bytes)) }
-            + removed.map { Change(group: pages, key: PatchKey.key(key, $0), action: .remove) }
+        var changes: [Change] = []
+        changes.reserveCapacity(1 + written.count + removed.count)
+        if let head { changes.append(head) }
+        for (number, bytes) in written {
+            changes.append(Change(group: pages, key: PatchKey.key(key, number), action: .put(bytes)))
+        }
+        for number in removed { changes.append(Change(group: pages, key: PatchKey.key(key, number), action: .remove)) }
+        return changes
     }
 }

@@ -32,80 +32,23 @@ struct StoredHead {
 
     init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
-        guard bytes.readInteger() == Self.mark,
-            let fields = bytes.readMultipleIntegers(as: (UInt64, Int, Int, Int).self),
-            let context = bytes.readVersionVector()
+        guard bytes.readInteger() == Self.mark, let digest: UInt64 = bytes.readInteger(),
+            let entries: Int = bytes.readInteger(), let payloadBytes: Int = bytes.readInteger(),
+            let elements: Int = bytes.readInteger(), let context = bytes.readVersionVector()
         else { return nil }
-        (digest, entries, payloadBytes, elements) = fields
+        (self.digest, self.entries, self.payloadBytes, self.elements) = (digest, entries, payloadBytes, elements)
         self.context = context
     }
 
     func encoded() -> ByteBuffer {
-        var out = ByteBuffer(bytes: [Self.mark])
-        out.writeMultipleIntegers(digest, entries, payloadBytes, elements)
-        out.writeVersionVector(context)
-        return out
-    }
-}
-
-/// The entries of one range of hashes.
-struct EntryPage {
-    let range: Range<UInt32>
-    /// Ascending by dot.
-    let entries: [Sibling]
-
-    init(_ range: Range<UInt32>, _ entries: [Sibling]) { (self.range, self.entries) = (range, entries) }
-
-    init?(decoding bytes: ByteBuffer, number: UInt32) {
-        var bytes = bytes
-        guard let start = bytes.readInteger(as: UInt32.self), start < number,
-            let object = try? CausalObject(decoding: bytes)
-        else { return nil }
-        self.init(start ..< number, Array(object.siblings))
-    }
-
-    func encoded() -> ByteBuffer {
-        let object = CausalObject(holding: entries)
-        var out = ByteBuffer(capacity: 4 + object.encodedSize)
-        out.writeInteger(range.lowerBound)
-        object.encode(into: &out)
-        return out
-    }
-
-    var canGo: Bool { entries.isEmpty && range.lowerBound > 0 && range.upperBound < PagedRecords.lastNumber }
-
-    private static func bytes(of entry: Sibling) -> Int { entry.payload.readableBytes + 4 }
-
-    /// Whether a change of one entry would write many others again. That is so if one field of a map holds many entries.
-    func isCrowded(pageBytes: Int) -> Bool {
-        let sizes = entries.map(Self.bytes)
-        return sizes.reduce(0, +) - (sizes.max() ?? 0) > max(256, 8 * pageBytes)
-    }
-
-    /// This page if it is small enough, or else pages that are about half full. Entries of one hash stay together.
-    func split(pageBytes: Int, by order: any HashOrdered.Type) -> [EntryPage] {
-        guard entries.reduce(0, { $0 + Self.bytes(of: $1) }) > pageBytes else { return [self] }
-        // The hash, and below it the entry's place.
-        let sorted = entries.indices.map { UInt64(order.hash(of: entries[$0])) << 32 | UInt64($0) }.sorted()
-        var (pages, start) = ([EntryPage](), range.lowerBound)
-        // Every request loads the page of the TTL's marks, so no element shares it.
-        let ofMarks = CollectionPart.count.hashes.ranges[0]
-        var (places, bytes) = ([Int](), 0)
-        for (index, item) in sorted.enumerated() {
-            let (hash, place) = (UInt32(item >> 32), Int(item & 0xffff_ffff))
-            if ofMarks.contains(start), !ofMarks.contains(hash) {
-                pages.append(EntryPage(ofMarks, places.sorted().map { entries[$0] }))
-                (start, places, bytes) = (ofMarks.upperBound, [], 0)
-            }
-            places.append(place)
-            bytes += Self.bytes(of: entries[place])
-            let isLast = index + 1 == sorted.count
-            guard isLast || bytes > pageBytes * 5 / 8 && UInt32(sorted[index + 1] >> 32) != hash else { continue }
-            let end = isLast ? range.upperBound : hash + 1
-            pages.append(EntryPage(start ..< end, places.sorted().map { entries[$0] }))
-            (start, places, bytes) = (end, [], 0)
+        ByteBuffer(atMost: 33 + ByteWriter.size(context)) {
+            $0.byte(Self.mark)
+            $0.integer(digest)
+            $0.integer(entries)
+            $0.integer(payloadBytes)
+            $0.integer(elements)
+            $0.vector(context)
         }
-        return pages
     }
 }
 
@@ -134,24 +77,30 @@ struct PagedRecords {
         return page
     }
 
-    /// All entries of the pages of these hashes, in no order.
-    func entries(near hashes: HashRanges) throws(RecordFault) -> [Sibling] {
-        var (entries, done) = ([Sibling](), UInt32(0))
+    /// The pages of these hashes, decoded.
+    func open(_ hashes: HashRanges) throws(RecordFault) -> OpenPages {
+        var (opened, done) = ([EntryPage](), UInt32(0))
+        opened.reserveCapacity(min(hashes.ranges.count, pages.count))
         for range in hashes.ranges {
             while done < range.upperBound {
                 let from = max(done, range.lowerBound)
                 let page = try page(at: place(of: from))
                 guard page.range.contains(from) else { throw RecordFault(reason: "a page is missing among others") }
-                entries += page.entries
                 done = page.range.upperBound
+                opened.append(page)
             }
         }
-        return entries
+        return OpenPages(pages: opened)
     }
 
     /// The object of all pages.
     func whole() throws(RecordFault) -> CausalObject {
-        let object = CausalObject(seen: head.context).keeping(try entries(near: .all).sorted { $0.dot < $1.dot })
+        var entries: [Sibling] = []
+        for page in try open(.all).pages {
+            for place in 0 ..< page.entries.count { entries.append(page.entries[place]) }
+        }
+        entries.sort { $0.dot < $1.dot }
+        let object = CausalObject(seen: head.context).keeping(entries)
         guard object.digest == head.digest else { throw RecordFault(reason: "a page is older than its head") }
         return object
     }
@@ -187,32 +136,6 @@ struct PagedRecords {
         return Join(removed: removed, pages: written.map { ($0.range.upperBound, $0.encoded()) })
     }
 
-    /// The records after `dropped` have given way to `added`, which makes `object`. The pages of all those must be here.
-    func rewrite(
-        dropping dropped: [Sibling], adding added: [Sibling], to object: CausalObject, digest: UInt64, pageBytes: Int,
-        by order: any HashOrdered.Type
-    ) -> Rewrite {
-        let hashes = Set((dropped + added).map { order.hash(of: $0) })
-        let additions = Dictionary(grouping: added) { place(of: order.hash(of: $0)) }
-        let gone = Set(dropped.map(\.dot))
-        var (written, elements) = ([EntryPage](), head.elements)
-        func count(_ entries: [Sibling]) -> Int {
-            order.count(of: object.keeping(entries.filter { hashes.contains(order.hash(of: $0)) }))
-        }
-        for (place, touched) in Dictionary(grouping: hashes, by: place(of:)).sorted(by: { $0.key < $1.key }) {
-            guard let old = try? page(at: place), touched.allSatisfy(old.range.contains) else {
-                preconditionFailure("a change touches a page that was not loaded")
-            }
-            var entries = old.entries.filter { !gone.contains($0.dot) }
-            for entry in additions[place] ?? [] {
-                entries.insert(entry, at: entries.indices.partitionPoint { entries[$0].dot < entry.dot })
-            }
-            elements += count(entries) - count(old.entries)
-            written += EntryPage(old.range, entries).split(pageBytes: pageBytes, by: order)
-        }
-        return Rewrite(written, StoredHead(of: object, digest: digest, elements: elements), pageBytes: pageBytes)
-    }
-
     /// Follows a rewrite that was stored.
     mutating func take(_ rewrite: Rewrite) {
         head = rewrite.head
@@ -245,7 +168,7 @@ struct PagedRecords {
 }
 
 extension PagedRecords.Rewrite {
-    fileprivate init(_ pages: [EntryPage], _ head: StoredHead, pageBytes: Int) {
+    init(_ pages: [EntryPage], _ head: StoredHead, pageBytes: Int) {
         self.init(
             head: head, pages: pages.map { ($0.range.upperBound, $0.encoded()) },
             isCrowded: pages.contains { $0.isCrowded(pageBytes: pageBytes) },
@@ -254,8 +177,10 @@ extension PagedRecords.Rewrite {
 
     /// All records of a whole object. O(entries × log entries).
     init(of object: CausalObject, pageBytes: Int, by order: any HashOrdered.Type) {
+        var pages: [EntryPage] = []
+        EntryPage(0 ..< HashRanges.end, Outline(object.siblings)).split(pageBytes: pageBytes, by: order, into: &pages)
         self.init(
-            EntryPage(0 ..< HashRanges.end, Array(object.siblings)).split(pageBytes: pageBytes, by: order),
+            pages,
             StoredHead(of: object, digest: object.digest, elements: order.count(of: object)), pageBytes: pageBytes)
     }
 }

@@ -24,10 +24,12 @@ enum PatchKey {
     static func isGroup(_ group: Group) -> Bool { group.n & mark != 0 }
 
     static func key(_ object: ByteBuffer, _ number: UInt32) -> ByteBuffer {
-        ByteBuffer(atMost: object.readableBytes + overhead) {
-            $0.raw(object)
-            $0.integer(number)
-        }
+        ByteBuffer(atMost: object.readableBytes + overhead) { write(object, number, into: &$0) }
+    }
+
+    static func write(_ object: ByteBuffer, _ number: UInt32, into out: inout ByteWriter) {
+        out.raw(object)
+        out.integer(number)
     }
 
     /// The number in a patch's key; nil where the key is not one of this object's patches.
