@@ -137,6 +137,15 @@ import Testing
         #expect(engine.hasRoom(for: Self.size / 3, .growing) == !isSummary)
     }
 
+    /// No disk work ends during the burst, so nothing surveys the space.
+    @Test func overwritesLeaveRoomToCheckpointMetadataThatHasJustGrown() throws {
+        let engine = try LogEngine.open(disk: disk)
+        try engine.apply(Batch(metadata: [metadata(bytes: Self.size / 8)]))
+        while engine.hasRoom(for: 2_100, .freeing) { try engine.apply(Batch([put("k", value)])) }
+        #expect(engine.settle(on: disk).isEmpty)
+        #expect(engine.hasRoom(for: Self.size / 4, .freeing))
+    }
+
     /// Metadata that shrinks frees its size in the reserve at once, in the log by compaction, and in the checkpoint by the next one.
     @Test func aCheckpointThatIsLargerThanItsStoreIsRoomThatComes() throws {
         let (engine, bytes) = (try LogEngine.open(disk: disk), Self.size / 10)

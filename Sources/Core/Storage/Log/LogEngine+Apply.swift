@@ -140,6 +140,9 @@ extension LogEngine {
                     segments.update(location.segment) { $0.removalBytes += Int(location.length) }
                 }
                 if let old { segments.becameDead(old.location) }
+                // A checkpoint holds all metadata, and no survey comes while a write to the disk stalls.
+                space.survey.checkpointBytes +=
+                    (kind == .metadataPut ? Int(location.length) : 0) - Int(old?.location.length ?? 0)
             }
         }
     }
