@@ -73,6 +73,22 @@ private let c1 = Dot(c, 1)
         s.expect(.causality, [read])
     }
 
+    @Test func onlyTheRemovalOfAConcurrentStringMayHideAnother() {
+        func isExplained(isString: Bool = true, over seen: VersionVector? = nil, removing: VersionVector) -> Bool {
+            var s = Situation()
+            if isString { s.promise.overwriting = ["t"] }
+            s.put(1, a1)
+            s.put(2, b1, over: seen, acknowledgedBy: [2, 3])
+            s.put(nil, a2, over: removing)
+            s.get(shows([], vector(a2, b1)))
+            return s.judged(.causality).isEmpty
+        }
+        #expect(isExplained(removing: vector(a1)))
+        #expect(!isExplained(isString: false, removing: vector(a1)))
+        #expect(!isExplained(over: vector(a1), removing: vector(a1)))
+        #expect(!isExplained(removing: VersionVector()))
+    }
+
     @Test func theRuleLwwMayDiscardTheEarlierOnly() {
         func reply(_ dot: Dot, _ value: UInt64, _ time: Int64, _ context: VersionVector) -> Reply {
             let written = HybridTime(milliseconds: time)

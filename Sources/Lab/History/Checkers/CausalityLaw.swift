@@ -5,7 +5,7 @@
 // - a value shown was written, to this key, by an operation that had begun and was not refused;
 // - the context covers each dot that it shows, and no dot of a write that had not begun;
 // - nothing is shown beside a write that is seen and replaces it: siblings are mutually concurrent;
-// - nothing is missing that is seen and was replaced by nobody (but for what the rule `lww` discards);
+// - nothing is missing that is seen and was replaced by nobody (but for what the rule `lww` discards, or a removed rank hides);
 // - contexts are closed: whoever has seen a write has seen what it had seen.
 //
 // Source: Almeida, Baquero, Gonçalves, Preguiça and Fonte, "Scalable and accurate causality tracking for eventually
@@ -134,7 +134,7 @@ struct CausalityLaw {
 
     private func isMissing(_ index: Int, _ siblings: [SeenValue], _ answer: Answer, _ shown: LastWriterOrder?) -> Bool {
         guard let dot = history.writes[index].dot, !siblings.contains(where: { $0.dot == dot }) else { return false }
-        guard history.rule.kind == .lww else { return true }
+        guard history.rule.kind == .lww else { return !history.mayBeHiddenByRemovedRank(index, from: answer) }
         if history.mayYieldToPlainPut(dot, before: answer.returned) { return false }
         let order = history.lanes.order(of: dot)
         if let shown, order < shown { return false }

@@ -122,6 +122,25 @@ final class KeyHistory {
             }
     }
 
+    /// Whether a plain put of a Redis string may have lost to a put that it had not seen, whose removal the answer has seen.
+    /// The history does not show ranks, so either of the two puts may be the winner. O(deletes × writes).
+    func mayBeHiddenByRemovedRank(_ index: Int, from answer: Answer) -> Bool {
+        let loser = writes[index]
+        guard promise.overwriting.contains(String(buffer: key.type)), loser.dot?.replica.isOrdered == false else {
+            return false
+        }
+        func isSeen(_ write: WriteEvent) -> Bool {
+            write.record.called.order < answer.returned && write.dot.map(answer.context.covers) ?? true
+        }
+        let rivals = writes.indices.filter { $0 != index }.map { writes[$0] }.filter { rival in
+            rival.value != nil && isSeen(rival) && rival.dot.flatMap { loser.mayReplace?.covers($0) } != true
+        }
+        return writes.contains { removal in
+            removal.value == nil && isSeen(removal)
+                && rivals.contains { $0.dot.flatMap { removal.mayReplace?.covers($0) } ?? true }
+        }
+    }
+
     private func collectAnswers(_ end: Reply?) {
         answers.reserveCapacity(records.count + 1)
         // Places are sorted: answers are large.
