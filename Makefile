@@ -78,8 +78,8 @@ deps:
 	@$(NEED) $(LIBRARIES) $(WITH)
 
 toolchain:
-	@$(SWIFT) --version 2>/dev/null | grep -E 'Swift version (6\.([2-9]|[1-9][0-9])|[7-9]|[1-9][0-9])' >/dev/null || { \
-	    echo "Swift 6.2 or later is needed: see https://www.swift.org/install" >&2; exit 1; }
+	@$(SWIFT) --version 2>/dev/null | grep -E 'Swift version (6\.([3-9]|[1-9][0-9])|[7-9]|[1-9][0-9])' >/dev/null || { \
+	    echo "Swift 6.3 or later is needed: see https://www.swift.org/install" >&2; exit 1; }
 	@$(NEED) $(LIBRARIES)
 
 # One object, not the archive: the static runtime hides archives' symbols from libc, whose strdup would then use another allocator.

@@ -78,25 +78,36 @@ extension ByteWriter {
     package static func size(ofBase64 count: Int) -> Int { (count + 2) / 3 * 4 }
 
     package mutating func base64(_ buffer: ByteBuffer, _ form: Base64Form) {
+        buffer.withUnsafeReadableBytes { base64($0, form) }
+    }
+
+    /// The text of a context.
+    package mutating func base64(_ context: CausalContext, _ form: Base64Form) {
+        withUnsafeTemporaryAllocation(byteCount: context.mostBytes, alignment: 1) { room in
+            var binary = ByteWriter(room)
+            context.encode(into: &binary)
+            base64(binary.written, form)
+        }
+    }
+
+    private mutating func base64(_ bytes: UnsafeRawBufferPointer, _ form: Base64Form) {
         let alphabet: StaticString =
             form == .url
             ? "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
             : "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
         let symbols = alphabet.utf8Start
-        buffer.withUnsafeReadableBytes { bytes in
-            let (whole, rest) = bytes.count.quotientAndRemainder(dividingBy: 3)
-            @inline(__always) func symbol(_ group: Int, _ place: Int) -> UInt8 {
-                symbols[group &>> (18 &- 6 &* place) & 63]
-            }
-            for start in stride(from: 0, to: 3 * whole, by: 3) {
-                let group = Int(bytes[start]) << 16 | Int(bytes[start &+ 1]) << 8 | Int(bytes[start &+ 2])
-                let out = room(4)
-                for place in 0 ..< 4 { out[place] = symbol(group, place) }
-            }
-            guard rest > 0 else { return }
-            let group = Int(bytes[3 * whole]) << 16 | (rest == 2 ? Int(bytes[3 * whole + 1]) << 8 : 0)
-            for place in 0 ... rest { byte(symbol(group, place)) }
-            if form == .standard { for _ in rest ..< 3 { byte(UInt8(ascii: "=")) } }
+        let (whole, rest) = bytes.count.quotientAndRemainder(dividingBy: 3)
+        @inline(__always) func symbol(_ group: Int, _ place: Int) -> UInt8 {
+            symbols[group &>> (18 &- 6 &* place) & 63]
         }
+        let out = room(4 * whole)
+        for step in 0 ..< whole {
+            let group = Int(bytes[3 &* step]) << 16 | Int(bytes[3 &* step &+ 1]) << 8 | Int(bytes[3 &* step &+ 2])
+            for place in 0 ..< 4 { out[4 &* step &+ place] = symbol(group, place) }
+        }
+        guard rest > 0 else { return }
+        let group = Int(bytes[3 * whole]) << 16 | (rest == 2 ? Int(bytes[3 * whole + 1]) << 8 : 0)
+        for place in 0 ... rest { byte(symbol(group, place)) }
+        if form == .standard { for _ in rest ..< 3 { byte(UInt8(ascii: "=")) } }
     }
 }

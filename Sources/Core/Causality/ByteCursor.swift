@@ -33,7 +33,7 @@ struct ByteCursor {
 
     init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
-    var remaining: Int { bytes.count - position }
+    var remaining: Int { bytes.count &- position }
 
     mutating func byte(_ field: EncodingFault.Field) throws(EncodingFault) -> UInt8 {
         guard position < bytes.count else { throw .truncated(field, offset: position) }
@@ -44,17 +44,22 @@ struct ByteCursor {
     /// A varint in its shortest form. Most have one byte.
     @inline(__always)
     mutating func varint(_ field: EncodingFault.Field) throws(EncodingFault) -> UInt64 {
-        guard position < bytes.count, bytes[position] < 0x80 else { return try longVarint(field) }
-        position += 1
-        return UInt64(bytes[position - 1])
+        if position < bytes.count, bytes[position] < 0x80 {
+            position &+= 1
+            return UInt64(bytes[position &- 1])
+        }
+        if position &+ 1 < bytes.count, bytes[position &+ 1] &- 1 < 0x7f {
+            position &+= 2
+            return UInt64(bytes[position &- 2] & 0x7f) | UInt64(bytes[position &- 1]) << 7
+        }
+        var rest = self
+        defer { position = rest.position }
+        return try rest.longVarint(field)
     }
 
+    @inline(never)
     private mutating func longVarint(_ field: EncodingFault.Field) throws(EncodingFault) -> UInt64 {
         let start = position
-        if bytes.count - start >= 2, bytes[start + 1] < 0x80, bytes[start + 1] > 0 {
-            position += 2
-            return UInt64(bytes[start] & 0x7f) | UInt64(bytes[start + 1]) << 7
-        }
         var value = UInt64(try byte(field)) & 0x7f
         var shift: UInt64 = 7
         while true {
@@ -99,7 +104,7 @@ struct ByteCursor {
         let member = try varint(.member, in: 0 ... UInt64(UInt32.max))
         guard remaining >= 8 else { throw .truncated(.nonce, offset: position) }
         let nonce = UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: position, as: UInt64.self))
-        position += 8
+        position &+= 8
         let sub = try varint(.sub, in: 0 ... UInt64(UInt32.max))
         return ReplicaID(
             member: MemberNumber(UInt32(member)), incarnation: Incarnation(nonce: nonce, sub: UInt32(sub)))
@@ -113,16 +118,14 @@ struct ByteCursor {
 
     mutating func vector() throws(EncodingFault) -> VersionVector {
         let count = try count(.entryCount, eachAtLeast: ByteWriter.leastDotSize)
-        if count == 0 { return VersionVector() }
-        let first = try dot()
-        if count == 1 { return VersionVector(ascending: first, []) }
-        var (rest, last) = ([Dot](), first)
-        rest.reserveCapacity(count - 1)
-        for _ in 1 ..< count {
-            last = try entry(behind: last)
-            rest.append(last)
+        // On a copy, whose position stays in a register.
+        var (cursor, last) = (self, nil as Dot?)
+        defer { self = cursor }
+        return try VersionVector(count: count) { () throws(EncodingFault) in
+            let dot = try cursor.entry(behind: last)
+            last = dot
+            return dot
         }
-        return VersionVector(ascending: first, rest)
     }
 
     /// A vector's next entry.
@@ -173,6 +176,7 @@ extension ByteWriter {
     static let leastDotSize = 11
     public static var mostDotSize: Int { 27 }
 
+    @inline(__always)
     mutating func replica(_ replica: ReplicaID) {
         varint(UInt64(replica.member.rawValue))
         integer(replica.incarnation.nonce)

@@ -74,13 +74,17 @@ public struct CausalContext: Hashable, Sendable {
     public var isEmpty: Bool { vector.isEmpty }
 
     /// The binary form. Equal contexts have equal bytes.
-    public func encoded() -> ByteBuffer {
-        ByteBuffer(atMost: 1 + ByteWriter.size(vector) + 8 + 4) {
-            $0.byte(keyTag == nil ? Self.keylessVersion : Self.formatVersion)
-            $0.vector(vector)
-            if let keyTag { $0.integer(keyTag) }
-            $0.integer(crc32($0.written))
-        }
+    public func encoded() -> ByteBuffer { ByteBuffer(atMost: mostBytes) { encode(into: &$0) } }
+
+    /// A bound on the length of the binary form.
+    package var mostBytes: Int { 24 + ByteWriter.mostDotSize * vector.count }
+
+    package func encode(into out: inout ByteWriter) {
+        let start = out.count
+        out.byte(keyTag == nil ? Self.keylessVersion : Self.formatVersion)
+        out.vector(vector)
+        if let keyTag { out.integer(keyTag) }
+        out.integer(crc32(out.written[in: start ..< out.count]))
     }
 
     /// The printable form: base64url without padding.

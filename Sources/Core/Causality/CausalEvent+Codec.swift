@@ -39,7 +39,7 @@ extension CausalEvent {
 
     /// The event in bytes of its own.
     public func encoded() -> ByteBuffer {
-        var buffer = ByteBuffer()
+        var buffer = ByteBuffer(capacity: encodedSize)
         encode(into: &buffer)
         return buffer
     }

@@ -40,10 +40,12 @@ extension CausalObject {
         return sum + (remainder?.encodedSize ?? 0)
     }
 
+    /// A bound on `encodedSize`. A head has two varints of 32 bits and one of 63; the version and both counts take less than a head.
+    package var mostEncodedBytes: Int { ByteWriter.mostDotSize * context.count + payloadBytes + 19 * (entryCount + 1) }
+
     /// Whether `encodedSize` is more than so many bytes. Far below them it takes no look at each sibling of a large object.
     public func isLarger(than bytes: Int) -> Bool {
-        // A head has two varints of 32 bits and one of 63; version and count take less than a head.
-        ByteWriter.size(context) + payloadBytes + 19 * (entryCount + 1) > bytes && encodedSize > bytes
+        mostEncodedBytes > bytes && encodedSize > bytes
     }
 
     /// Appends the object.
@@ -54,7 +56,7 @@ extension CausalObject {
         precondition(remainder == nil, "an excerpt is encoded")
         var heads = HeadEncoder(writingStartOf: context, siblings: siblings.count, into: &writer)
         siblings.visit { heads.write($0.dot, length: $0.payload.readableBytes, in: context, into: &writer) }
-        siblings.visit { $0.payload.withUnsafeReadableBytes { writer.raw($0) } }
+        siblings.visit { writer.raw($0.payload) }
     }
 
     /// The object in bytes of its own.
@@ -65,13 +67,9 @@ extension CausalObject {
         return buffer
     }
 
-    /// The same, for bytes that are soon done with.
-    public func encoded(in buffer: inout ReusedBuffer) -> ByteBuffer {
-        let size = encodedSize
-        return buffer.next(atMost: size) {
-            encode(into: &$0)
-            precondition($0.count == size, "an object has fewer bytes than its size says")
-        }
+    /// The same, for bytes that are not kept for long.
+    public func encoded(in arena: inout Arena) -> ByteBuffer {
+        arena.next(atMost: mostEncodedBytes) { encode(into: &$0) }
     }
 
     /// Takes an object off the front and leaves what follows. Payloads are slices that share the buffer's memory, and
@@ -148,14 +146,12 @@ extension CausalObject {
             return CausalObject(context: context, sole: sibling)
         }
         let count = try headCount(at: &cursor, entries: context.count)
-        var siblings: [Sibling] = []
-        siblings.reserveCapacity(count)
-        let start = buffer.readerIndex
-        try readHeads(count, at: &cursor, context) { (dot, offset, length) throws(EncodingFault) in
-            guard let payload = buffer.getSlice(at: start + offset, length: length) else {
-                throw .truncated(.payload, offset: offset)
+        let siblings = try [Sibling](unsafeUninitializedCapacity: count) { (siblings, filled) throws(EncodingFault) in
+            try readHeads(count, at: &cursor, context) { (dot, offset, length) in
+                siblings.initializeElement(
+                    at: filled, to: Sibling(dot: dot, payload: buffer.slice(offset ..< offset &+ length)))
+                filled &+= 1
             }
-            siblings.append(Sibling(dot: dot, payload: payload))
         }
         return CausalObject(context: context, siblings: siblings)
     }

@@ -72,9 +72,8 @@ extension CausalObject {
 /// The dots at the end of a delta, read as far as they are asked for.
 private struct NamedDots {
     private var cursor: ByteCursor
-    private let seen: VersionVector
-    /// The entries of the delta's context that are still to come.
-    private var entries: ArraySlice<Dot>
+    /// The entries of the delta's context that are still to come, each with its `bound`.
+    private var entries: ArraySlice<(replica: ReplicaID, bound: UInt64)>
     /// Of the entry that is being read; nil behind the last.
     private var replica: ReplicaID?
     /// The counter that was read last, and how far both ends have seen.
@@ -82,7 +81,7 @@ private struct NamedDots {
     private var bound: UInt64 = 0
 
     init(_ cursor: ByteCursor, of context: VersionVector, seen: VersionVector) {
-        (self.cursor, self.seen, entries) = (cursor, seen, ArraySlice(context.lastDots))
+        (self.cursor, entries) = (cursor, context.entries.map { ($0.replica, min($0.counter, seen[$0.replica])) }[...])
         beginEntry()
     }
 
@@ -113,6 +112,6 @@ private struct NamedDots {
 
     private mutating func beginEntry() {
         let last = entries.popFirst()
-        (replica, counter, bound) = (last?.replica, 0, last.map { min($0.counter, seen[$0.replica]) } ?? 0)
+        (replica, counter, bound) = (last?.replica, 0, last?.bound ?? 0)
     }
 }

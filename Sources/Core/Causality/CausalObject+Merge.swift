@@ -32,10 +32,15 @@ extension CausalObject {
 
     /// Both states joined.
     public func merged(with other: CausalObject) -> CausalObject {
-        if context.compare(other.context) == .before, !hasDropped(from: other) { return other }
+        if other.replaces(self) { return other }
         var result = self
         result.merge(other)
         return result
+    }
+
+    /// Whether this state has seen more than `other`, and is the merge of both.
+    package func replaces(_ other: CausalObject) -> Bool {
+        context.compare(other.context) == .after && !other.hasDropped(from: self)
     }
 
     /// How this state lies to `other`, siblings included: `before` means that a merge with `other` gives `other`.
@@ -71,6 +76,9 @@ extension CausalObject {
     package func hasSameDots(as other: CausalObject) -> Bool {
         guard siblings.count == other.siblings.count else { return false }
         if let dot = siblings.soleDot { return dot == other.siblings.dot(at: 0) }
+        if case .flat(let own) = siblings.storage, case .flat(let others) = other.siblings.storage {
+            return own.indices.allSatisfy { own[$0].dot == others[$0].dot }
+        }
         return siblings.lacking(in: other.siblings, atMost: 1).isEmpty
     }
 

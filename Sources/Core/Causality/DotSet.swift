@@ -86,6 +86,7 @@ public struct DotSet: Hashable, Sendable {
     }
 
     /// Where the replica's entry is, or would be.
+    @inline(__always)
     private func place(of replica: ReplicaID) -> (position: Int, found: Bool) {
         // Mostly there is one for each owner.
         if entries.count <= 4 {

@@ -24,13 +24,13 @@ import NIOCore
         heads = try bytes.parse { (cursor) throws(EncodingFault) in
             let context = try cursor.objectContext()
             let count = try CausalObject.headCount(at: &cursor, entries: context.count)
-            var heads: [Head] = []
-            heads.reserveCapacity(count)
-            try CausalObject.readHeads(count, at: &cursor, context) { (dot, offset, length) in
-                heads.append(Head(dot: dot, payload: Range(uncheckedBounds: (offset, offset &+ length))))
-                sum &+= length
+            return try [Head](unsafeUninitializedCapacity: count) { (heads, filled) throws(EncodingFault) in
+                try CausalObject.readHeads(count, at: &cursor, context) { (dot, offset, length) in
+                    heads.initializeElement(
+                        at: filled, to: Head(dot: dot, payload: Range(uncheckedBounds: (offset, offset &+ length))))
+                    (filled, sum) = (filled &+ 1, sum &+ length)
+                }
             }
-            return heads
         }
         payloadBytes = sum
     }
@@ -57,10 +57,7 @@ import NIOCore
 
     /// Its payload shares the memory of all.
     package subscript(place: Int) -> Sibling {
-        let head = heads[place]
-        guard let payload = bytes.getSlice(at: bytes.readerIndex + head.payload.lowerBound, length: head.payload.count)
-        else { preconditionFailure("a payload lies outside of its bytes") }
-        return Sibling(dot: head.dot, payload: payload)
+        Sibling(dot: heads[place].dot, payload: bytes.slice(heads[place].payload))
     }
 
     /// Only the entries at these places, which ascend.

@@ -39,6 +39,11 @@ extension CausalObject {
         return marks
     }
 
+    /// Whether `ttlMarks` has any.
+    package var hasTTLMarks: Bool {
+        siblings.isPaged ? !ttlMarks.isEmpty : siblings.anySatisfy { $0.isTTLMark }
+    }
+
     /// The object as its type sees it. **It must never be stored.**
     package var withoutTTLMarks: CausalObject {
         let marks = ttlMarks
@@ -50,8 +55,8 @@ extension CausalObject {
 
     /// Lets `change` drop any entry but the marks, which it does not see.
     package mutating func hidingTTLMarks<Result>(_ change: (inout CausalObject) -> Result) -> Result {
+        guard hasTTLMarks else { return change(&self) }
         let marks = ttlMarks
-        if marks.isEmpty { return change(&self) }
         var rest = withoutTTLMarks
         let (count, result) = (rest.siblings.count, change(&rest))
         if rest.siblings.count != count {

@@ -20,39 +20,15 @@ extension VersionVector {
         return result
     }
 
-    /// How this history lies to `other`. O(count + other.count).
+    /// How this history lies to `other`. O((count + other.count) × log count).
     public func compare(_ other: VersionVector) -> CausalOrder {
-        var more = false
-        var less = false
-        var i = 0
-        var j = 0
-        while i < count, j < other.count, !(more && less) {
-            let a = dot(at: i)
-            let b = other.dot(at: j)
-            if a.replica == b.replica {
-                if a.counter > b.counter { more = true } else if a.counter < b.counter { less = true }
-                i += 1
-                j += 1
-            } else if a.replica < b.replica {
-                more = true
-                i += 1
-            } else {
-                less = true
-                j += 1
-            }
-        }
-        return CausalOrder(firstHasMore: more || i < count, secondHasMore: less || j < other.count)
+        CausalOrder(firstHasMore: !other.descends(self), secondHasMore: !descends(other))
     }
 
     /// Whether all that `other` has seen was seen here too: the same or after.
     public func descends(_ other: VersionVector) -> Bool {
-        if other.count > count { return false }
-        if other.isEmpty { return true }
-        if other.count == 1 { return covers(other.dot(at: 0)) }
-        switch compare(other) {
-        case .same, .after: return true
-        case .before, .concurrent: return false
-        }
+        guard covers(other.first), covers(other.second), covers(other.third) else { return false }
+        return other.rest.map { $0 == rest || $0.allSatisfy(covers) } ?? true
     }
 
     /// The merge of two long vectors, in one pass.
@@ -82,7 +58,7 @@ extension VersionVector {
                 merged.append(a)
             }
         }
-        let first = merged.removeFirst()
-        return VersionVector(ascending: first, merged)
+        var unread = merged[...]
+        return VersionVector(count: merged.count) { unread.removeFirst() }
     }
 }

@@ -17,11 +17,12 @@ extension ReplicaID {
 
 extension VersionVector {
     /// O(count).
-    package var hasMarks: Bool { entries.contains { $0.replica.isMark } }
+    package var hasMarks: Bool { !allSatisfy { !$0.replica.isMark } }
 
     /// For each mark, the last event that it marks.
     package var marked: VersionVector {
-        VersionVector(entries.filter(\.replica.isMark).map { Dot($0.replica.counterpart, $0.counter) })
+        guard hasMarks else { return VersionVector() }
+        return VersionVector(entries.filter(\.replica.isMark).map { Dot($0.replica.counterpart, $0.counter) })
     }
 
     /// Without marks and the entries that they mark. Two states of a key are the same if these are equal, whichever has dropped marked

@@ -4,80 +4,104 @@
 // has seen its event 7 has seen all its earlier events of that key (Rules, section 4, rule 1). Parker et al.,
 // "Detection of mutual inconsistency in distributed systems" (1983).
 //
-// Most contexts have one to three entries. The first entry lies inline, so that a context of one entry touches no heap;
-// the others are a sorted array.
+// Most contexts have an entry for each of three owners. Three entries therefore lie inline, and only further ones in an array.
 
 import CoteriePrimitives
 
 /// For each replica that was seen the counter of its last event, ordered by replica.
 public struct VersionVector: Hashable, Sendable {
-    /// The first entry; its counter is 0 in an empty vector.
-    @usableFromInline private(set) var head: Dot
-    /// All further entries, ascending, behind `head`.
-    @usableFromInline private(set) var tail: [Dot]
+    /// The first entries, ascending. The counter of an absent one is 0.
+    @usableFromInline private(set) var first = Dot(absent: ())
+    @usableFromInline private(set) var second = Dot(absent: ())
+    @usableFromInline private(set) var third = Dot(absent: ())
+    /// All further entries, ascending; never empty.
+    @usableFromInline private(set) var rest: [Dot]?
 
     /// Nothing seen.
-    @inlinable public init() {
-        head = Dot(absent: ())
-        tail = []
-    }
+    @inlinable public init() {}
 
     /// What one has seen who has seen these dots and all that their replicas minted before them.
     @inlinable public init(_ dots: some Sequence<Dot>) {
-        self.init()
         for dot in dots { observe(dot) }
     }
 
-    /// Takes entries that are known to ascend strictly by replica.
-    init(ascending first: Dot, _ rest: [Dot]) {
-        head = first
-        tail = rest
+    /// Takes so many entries, which must ascend strictly by replica.
+    @inline(__always)
+    init<Failure>(count: Int, ascending next: () throws(Failure) -> Dot) throws(Failure) {
+        if count > 0 { first = try next() }
+        if count > 1 { second = try next() }
+        if count > 2 { third = try next() }
+        guard count > 3 else { return }
+        var entries: [Dot] = []
+        entries.reserveCapacity(count - 3)
+        for _ in 3 ..< count { entries.append(try next()) }
+        rest = entries
     }
 
-    @inlinable public var isEmpty: Bool { head.counter == 0 }
+    @inlinable public var isEmpty: Bool { first.counter == 0 }
 
     /// How many replicas have an entry.
-    @inlinable public var count: Int { head.counter == 0 ? 0 : 1 + tail.count }
+    @inlinable @inline(__always) public var count: Int {
+        third.counter != 0 ? 3 &+ (rest?.count ?? 0) : second.counter != 0 ? 2 : first.counter != 0 ? 1 : 0
+    }
 
     /// The last event of the entry at `position`, in `0 ..< count`.
-    @inlinable public func dot(at position: Int) -> Dot { position == 0 ? head : tail[position - 1] }
+    @inlinable @inline(__always) public func dot(at position: Int) -> Dot {
+        position == 0 ? first : position == 1 ? second : position == 2 ? third : (rest ?? [])[position &- 3]
+    }
 
     /// The last counter that was seen of `replica`; 0 where none was. O(log count).
     @inlinable public subscript(_ replica: ReplicaID) -> UInt64 {
-        if head.replica == replica { return head.counter }
-        return tail.isEmpty ? 0 : counterInTail(replica)
-    }
-
-    /// Whether the event was seen.
-    @inlinable public func covers(_ dot: Dot) -> Bool { self[dot.replica] >= dot.counter }
-
-    /// Marks the event as seen, and with it all that its replica minted before.
-    public mutating func observe(_ dot: Dot) {
-        if isEmpty {
-            head = dot
-        } else if dot.replica == head.replica {
-            if head.counter < dot.counter { head = dot }
-        } else if dot.replica < head.replica {
-            tail.insert(head, at: 0)
-            head = dot
-        } else {
-            let position = tailPosition(of: dot.replica)
-            if position < tail.count, tail[position].replica == dot.replica {
-                if tail[position].counter < dot.counter { tail[position] = dot }
-            } else {
-                tail.insert(dot, at: position)
-            }
+        @inline(__always) get {
+            if first.replica == replica { return first.counter }
+            if second.replica == replica { return second.counter }
+            if third.replica == replica { return third.counter }
+            return rest.map { Self.counter(of: replica, in: $0) } ?? 0
         }
     }
 
-    @usableFromInline func counterInTail(_ replica: ReplicaID) -> UInt64 {
-        let position = tailPosition(of: replica)
-        return position < tail.count && tail[position].replica == replica ? tail[position].counter : 0
+    /// Whether the event was seen.
+    @inlinable @inline(__always) public func covers(_ dot: Dot) -> Bool { self[dot.replica] >= dot.counter }
+
+    /// Whether the last event of each entry fits. It looks at the entries in their order.
+    @inlinable @inline(__always) package func allSatisfy(_ fits: (Dot) -> Bool) -> Bool {
+        for position in 0 ..< count where !fits(dot(at: position)) { return false }
+        return true
     }
 
-    /// Where in the tail the first entry lies that is not below `replica`.
-    private func tailPosition(of replica: ReplicaID) -> Int {
-        tail.indices.partitionPoint { tail[$0].replica < replica }
+    /// Marks the event as seen, and with it all that its replica minted before.
+    public mutating func observe(_ dot: Dot) {
+        var dot = dot
+        if Self.take(&dot, into: &first) || Self.take(&dot, into: &second) || Self.take(&dot, into: &third) { return }
+        var entries = rest.take() ?? []
+        let position = Self.position(of: dot.replica, in: entries)
+        if position == entries.count || entries[position].replica != dot.replica {
+            entries.insert(dot, at: position)
+        } else if entries[position].counter < dot.counter {
+            entries[position] = dot
+        }
+        rest = entries
+    }
+
+    /// True if the entry has taken the dot. Otherwise `dot` is what belongs behind the entry.
+    @inline(__always)
+    private static func take(_ dot: inout Dot, into entry: inout Dot) -> Bool {
+        guard entry.counter == 0 || entry.replica == dot.replica else {
+            if dot.replica < entry.replica { swap(&dot, &entry) }
+            return false
+        }
+        if entry.counter < dot.counter { entry = dot }
+        return true
+    }
+
+    @usableFromInline static func counter(of replica: ReplicaID, in entries: [Dot]) -> UInt64 {
+        let position = position(of: replica, in: entries)
+        return position < entries.count && entries[position].replica == replica ? entries[position].counter : 0
+    }
+
+    /// Where the first entry lies that is not below `replica`.
+    private static func position(of replica: ReplicaID, in entries: [Dot]) -> Int {
+        entries.indices.partitionPoint { entries[$0].replica < replica }
     }
 }
 
@@ -107,7 +131,7 @@ extension VersionVector {
 
     /// Traps, with the values, where the structure is broken: entries out of order, a counter out of range. O(count).
     public func checkInvariants() {
-        precondition(!isEmpty || tail.isEmpty, "an empty vector has a tail: \(tail)")
+        precondition(rest.map { !$0.isEmpty && third.counter != 0 } ?? true, "entries lie behind a gap: \(self)")
         var previous: Dot?
         for dot in lastDots {
             precondition(dot.counter <= Dot.maximumCounter && dot.counter >= 1, "counter out of range: \(dot)")

@@ -191,6 +191,12 @@ extension ByteWriter {
         raw(value)
     }
 
+    /// The same of a string's UTF-8.
+    @inlinable public mutating func present(_ field: Int, string value: String) {
+        prefix(field, length: value.utf8.count)
+        text(value)
+    }
+
     /// A nested message that `body` writes, also where it is empty. Its bytes count towards the room likewise. One of 128 bytes or
     /// more is moved, to make room for its length.
     @inlinable @inline(__always)

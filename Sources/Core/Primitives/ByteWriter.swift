@@ -76,6 +76,14 @@ extension ByteBuffer {
         storageCapacity <= 2 * readableBytes + 64 ? self : withUnsafeReadableBytes(ByteBuffer.init(copying:))
     }
 
+    /// A part of the readable bytes, which shares their memory. Traps if the range lies outside of them.
+    @inlinable @inline(__always)
+    package func slice(_ range: Range<Int>) -> ByteBuffer {
+        guard let part = getSlice(at: readerIndex &+ range.lowerBound, length: range.upperBound &- range.lowerBound)
+        else { preconditionFailure("a slice lies outside of its bytes") }
+        return part
+    }
+
     /// What `body` writes, which is at most so many bytes.
     @inlinable @inline(__always)
     public init(atMost size: Int, _ body: (inout ByteWriter) -> Void) {

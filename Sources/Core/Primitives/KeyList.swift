@@ -13,7 +13,12 @@ package struct KeyList {
 
     /// Of equal keys, the first counts.
     package init(_ keys: [ObjectKey]) {
-        if keys.count < 2 { self.keys = keys } else { for key in keys { add(key) } }
+        guard keys.count > 1 else {
+            self.keys = keys
+            return
+        }
+        self.keys.reserveCapacity(keys.count)
+        for key in keys { add(key) }
     }
 
     package var isEmpty: Bool { keys.isEmpty }

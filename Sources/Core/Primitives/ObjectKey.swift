@@ -36,6 +36,14 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
         }
     }
 
+    /// The same, for a key that is not kept for long.
+    package init(in bucket: borrowing ByteBuffer, key: UnsafeRawBufferPointer, _ arena: inout Arena) {
+        bytes = arena.next(atMost: bucket.readableBytes + 2 * key.count + 2) {
+            $0.raw(bucket)
+            Self.write(key, into: &$0)
+        }
+    }
+
     /// Takes encoded bytes as they came from a peer or from disk; nil where they are not three complete components.
     public init?(encoded: ByteBuffer) {
         guard Self.componentEnds(of: encoded) != nil else { return nil }
@@ -48,7 +56,18 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     /// Whether `init(encoded:)` takes these bytes.
     package static func isOne(_ bytes: UnsafeRawBufferPointer) -> Bool { componentEnds(in: bytes) != nil }
 
-    private init(checked bytes: ByteBuffer) { self.bytes = bytes }
+    /// Of bytes that have passed `isOne`.
+    @inlinable package init(checked bytes: ByteBuffer) { self.bytes = bytes }
+
+    /// True only if `key` is this name. It is false for all names with a zero.
+    /// - Parameter start: the length of the key's `bucketPrefix`.
+    package func hasKey(_ name: ByteBuffer, behind start: Int) -> Bool {
+        bytes.readableBytes == start + name.readableBytes + 2
+            && name.withUnsafeReadableBytes { name in
+                !name.hasZero
+                    && bytes.withUnsafeReadableBytes { commonPrefix($0[in: start ..< $0.count], name) == name.count }
+            }
+    }
 
     /// The same key, to be kept for long: without the message in which it came.
     public var detached: ObjectKey { ObjectKey(checked: bytes.detached) }
@@ -173,7 +192,7 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     }
 
     /// Behind the terminator of the component that begins at `start`; nil where the escapes are wrong or it has none.
-    @usableFromInline static func componentEnd(in raw: UnsafeRawBufferPointer, from start: Int) -> Int? {
+    @inlinable @inline(__always) static func componentEnd(in raw: UnsafeRawBufferPointer, from start: Int) -> Int? {
         var position = start
         while true {
             position = raw.place(of: 0, from: position)

@@ -34,11 +34,12 @@ public func stableHash(_ bytes: UnsafeRawBufferPointer, key: HashKey) -> UInt64 
         offset += 8
     }
     var last = UInt64(truncatingIfNeeded: bytes.count) << 56
-    var shift: UInt64 = 0
-    while offset < bytes.count {
-        last |= UInt64(bytes[offset]) << shift
-        shift += 8
-        offset += 1
+    if whole > 0, offset < bytes.count {
+        // The last eight bytes overlap the word before.
+        let word = UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: bytes.count &- 8, as: UInt64.self))
+        last |= word &>> (64 &- 8 &* (bytes.count &- whole))
+    } else {
+        for place in offset ..< bytes.count { last |= UInt64(bytes[place]) &<< (8 &* place) }
     }
     state.absorb(last)
     return state.finish()

@@ -13,6 +13,14 @@ public enum KeyPlacement: Hashable, Sendable {
     case bucket
 }
 
+/// Where a key lies under one layout. A request finds that out once.
+public struct KeyPlace: Hashable, Sendable {
+    package let epoch: Epoch
+    /// Its bucket type's place in `Layout.bucketTypes`.
+    package let type: Int
+    package let group: Group
+}
+
 extension Layout {
     /// Whether Redis' database 0 has the placement `slot`. Fixed at the cluster's creation.
     public var placesRedisBySlot: Bool { parts.content.placesRedisBySlot }
@@ -54,6 +62,13 @@ extension Layout {
         guard let named = ObjectKey.partition(ofPage: key) else { return partition(forHash: position(ofKey: key)) }
         // A page of another cluster may name a partition that this one lacks.
         return PartitionIndex(named.rawValue % UInt16(partitionCount))
+    }
+
+    /// The group of a key's bytes, and the place of its type among `bucketTypes`; nil if the layout has no such type.
+    package func place(ofKey key: UnsafeRawBufferPointer) -> KeyPlace? {
+        guard let type = typeIndex(ofKey: key) else { return nil }
+        let group = Group(partition: partition(ofKey: key), n: UInt8(truncatingIfNeeded: bucketTypes[type].n))
+        return KeyPlace(epoch: epoch, type: type, group: group)
     }
 
     @inline(__always)

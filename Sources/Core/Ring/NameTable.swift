@@ -38,6 +38,7 @@ struct NameTable: Sendable {
     }
 
     /// The index of `name`; nil where it is not in the table. O(length), no allocation.
+    @inline(__always)
     func index(of name: UnsafeRawBufferPointer) -> Int? {
         let word = Self.word(name)
         var place = Self.hash(word)
@@ -52,6 +53,7 @@ struct NameTable: Sendable {
         }
     }
 
+    @inline(never)
     private func holds(_ name: UnsafeRawBufferPointer, at start: Int) -> Bool {
         bytes.withUnsafeBytes { commonPrefix(UnsafeRawBufferPointer(rebasing: $0[start...]), name) == name.count }
     }

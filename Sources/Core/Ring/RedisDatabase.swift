@@ -25,21 +25,28 @@ package enum RedisDatabase {
 
     /// - Parameter isEscaped: the name is as an `ObjectKey` holds it, with one more byte behind each zero.
     static func hashSlot(of name: UnsafeRawBufferPointer, isEscaped: Bool) -> Int {
-        var hashed = name.indices
         let open = name.place(of: UInt8(ascii: "{"), from: 0)
         let close = name.place(of: UInt8(ascii: "}"), from: open)
-        if close < name.count, close > open + 1 { hashed = open + 1 ..< close }
-        // CRC-16/XMODEM, a byte at a time. Its polynomial has so few terms that shifts replace a table.
-        var crc: UInt16 = 0
-        var place = hashed.lowerBound
-        while place < hashed.upperBound {
-            let byte = name[place]
-            var top = (crc >> 8) ^ UInt16(byte)
-            top ^= top >> 4
-            crc = (crc << 8) ^ (top << 12) ^ (top << 5) ^ top
-            place += isEscaped && byte == 0 ? 2 : 1
+        return crcSlot(of: close < name.count && close > open + 1 ? name[in: open + 1 ..< close] : name, isEscaped)
+    }
+
+    /// CRC-16/XMODEM.
+    @inline(__always)
+    private static func crcSlot(of bytes: UnsafeRawBufferPointer, _ isEscaped: Bool) -> Int {
+        crcTable.withUnsafeBufferPointer { table in
+            var (crc, place) = (0 as UInt16, 0)
+            while place < bytes.count {
+                let byte = bytes[place]
+                crc = crc << 8 ^ table[Int(crc >> 8 ^ UInt16(byte))]
+                place &+= isEscaped && byte == 0 ? 2 : 1
+            }
+            return Int(crc) % hashSlotCount
         }
-        return Int(crc) % hashSlotCount
+    }
+
+    private static let crcTable = (0 ..< 256 as Range<UInt16>).map { byte in
+        let top = byte ^ byte >> 4
+        return top << 12 ^ top << 5 ^ top
     }
 
     /// Of the bytes of an `ObjectKey`, the database and the escaped name; nil for a key of any other bucket. O(1).

@@ -157,6 +157,14 @@ public protocol StorageEngine: AnyObject {
     /// Reads one key. Never blocks.
     func get(_ group: Group, _ key: ByteBuffer) -> ReadResult
 
+    /// Shows `body` the key's value if it is cached and its checksum holds; otherwise returns false. `body` must not use the engine.
+    ///
+    /// The *digest* is the caller's own number for the value, or 0. It stays beside the cached record, and goes with it.
+    func withCached(
+        _ group: Group, _ key: UnsafeRawBufferPointer,
+        _ body: (_ value: UnsafeRawBufferPointer, _ digest: inout UInt64) -> Void
+    ) -> Bool
+
     /// About how many bytes a read of the key would load, for a caller that has to make room first; 0 if the key is absent.
     func size(_ group: Group, _ key: ByteBuffer) -> Int
 
@@ -196,7 +204,9 @@ public protocol StorageEngine: AnyObject {
     func apply(_ batch: Batch) throws(StorageFailure)
 
     /// The same as `apply` of a batch with this one put, which is most writes: no batch has to be made.
-    func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure)
+    /// - Parameter digest: see `withCached`.
+    func put(_ value: ByteBuffer, note: ByteBuffer, digest: UInt64, _ group: Group, _ key: ByteBuffer)
+        throws(StorageFailure)
 
     /// Whether the disk has room for a write of about so many bytes. Only the caller knows what a put means, so it asks first;
     /// `apply` itself refuses only what `RoomNeed.freeing` does not allow. O(1) while there is room.
@@ -249,7 +259,13 @@ extension StorageEngine {
         keys(in: group, from: start, before: nil, limit: limit)
     }
 
-    public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
+    public func withCached(
+        _ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer, inout UInt64) -> Void
+    ) -> Bool { false }
+
+    public func put(_ value: ByteBuffer, note: ByteBuffer, digest: UInt64, _ group: Group, _ key: ByteBuffer)
+        throws(StorageFailure)
+    {
         try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
     }
 

@@ -12,9 +12,10 @@ public struct ClientReply: Hashable, Sendable {
         @usableFromInline let result: ClientResult
         @usableFromInline let receipt: Receipt
 
-        let answer: ByteBuffer?
+        @usableFromInline let answer: ByteBuffer?
 
-        init(_ result: ClientResult, _ receipt: Receipt, _ answer: ByteBuffer?) {
+        @inlinable @inline(__always)
+        init(_ result: consuming ClientResult, _ receipt: consuming Receipt, _ answer: consuming ByteBuffer?) {
             self.result = result
             self.receipt = receipt
             self.answer = answer
@@ -25,7 +26,10 @@ public struct ClientReply: Hashable, Sendable {
 
     public init(result: ClientResult, receipt: Receipt) { parts = Parts(result, receipt, nil) }
 
-    package init(result: ClientResult, receipt: Receipt, answer: ByteBuffer?) { parts = Parts(result, receipt, answer) }
+    @inlinable @inline(__always)
+    package init(result: consuming ClientResult, receipt: consuming Receipt, answer: consuming ByteBuffer?) {
+        parts = Parts(result, receipt, answer)
+    }
 
     public var result: ClientResult {
         @inlinable get { parts.result }
@@ -36,7 +40,7 @@ public struct ClientReply: Hashable, Sendable {
         set { self = Self(result: result, receipt: newValue, answer: answer) }
     }
     /// What the request's procedure has answered; nil if none was run, or the request has failed.
-    package var answer: ByteBuffer? { parts.answer }
+    @inlinable package var answer: ByteBuffer? { parts.answer }
 
     public static func == (a: Self, b: Self) -> Bool {
         (a.result, a.receipt, a.answer) == (b.result, b.receipt, b.answer)
@@ -198,7 +202,12 @@ public struct Receipt: Hashable, Sendable {
     /// How many of them had fsynced.
     public var metDurable: Int
     /// Who answered until the quorum was met or the request failed, in the order of the answers.
-    public var responders: [Responder]
+    public var responders: [Responder] {
+        get { Array(answers) }
+        set { answers = SmallList(newValue) }
+    }
+    /// `responders` without an allocation.
+    @usableFromInline package var answers = SmallList<Responder>()
     /// From the request's arrival at the coordinator to its answer.
     public var duration: TimeSpan
     /// The event that a write is; nil for a read, and where nothing was written.
@@ -234,6 +243,7 @@ public struct Receipt: Hashable, Sendable {
     /// Whether the request was an ordered command.
     public var isOrdered: Bool { position != nil }
 
+    @inlinable @inline(__always)
     public init(
         coordinator: MemberNumber, epoch: Epoch, asked: AskedQuorum = AskedQuorum(), met: Int = 0, metPrimary: Int = 0,
         metDurable: Int = 0, responders: [Responder] = [], duration: TimeSpan = .zero, written: Dot? = nil,
@@ -245,12 +255,12 @@ public struct Receipt: Hashable, Sendable {
         self.met = met
         self.metPrimary = metPrimary
         self.metDurable = metDurable
-        self.responders = responders
         self.duration = duration
         self.written = written
         self.round = round
         self.isRanked = isRanked
         self.position = position
+        if !responders.isEmpty { self.responders = responders }
     }
 }
 
@@ -277,7 +287,7 @@ public struct AskedQuorum: Hashable, Sendable {
     public var durable: Int
     public var nodeConfirms: Int
 
-    public init(n: Int = 0, quorum: Int = 0, primary: Int = 0, durable: Int = 0, nodeConfirms: Int = 0) {
+    @inlinable public init(n: Int = 0, quorum: Int = 0, primary: Int = 0, durable: Int = 0, nodeConfirms: Int = 0) {
         self.n = n
         self.quorum = quorum
         self.primary = primary

@@ -15,13 +15,14 @@ public struct ClientRequest: Hashable, Sendable {
         @usableFromInline let key: ObjectKey
         @usableFromInline let operation: Operation
         @usableFromInline let options: RequestOptions
-        @usableFromInline let trace: [NamedValue]
+        /// Nil if it is empty.
+        @usableFromInline let trace: [NamedValue]?
 
         init(_ key: ObjectKey, _ operation: Operation, _ options: RequestOptions, _ trace: [NamedValue]) {
             self.key = key
             self.operation = operation
             self.options = options
-            self.trace = trace
+            self.trace = trace.isEmpty ? nil : trace
         }
     }
 
@@ -47,15 +48,13 @@ public struct ClientRequest: Hashable, Sendable {
     }
     /// What the client's tracer says of the request, for that of the node; empty where nobody traces.
     @inlinable public var trace: [NamedValue] {
-        get { parts.trace }
+        get { parts.trace ?? [] }
         set { self = Self(key: key, operation: operation, options: options, trace: newValue) }
     }
 
     /// Whether its options come to the same as these for a write that returns no body. Neither is copied for it.
     package func isWritten(as other: borrowing RequestOptions) -> Bool {
-        parts.options.timeout == other.timeout && parts.options.timeLimit == other.timeLimit
-            && parts.options.sloppy == other.sloppy
-            && (parts.options.counts.isEmpty && other.counts.isEmpty || parts.options.counts == other.counts)
+        parts.options.writeAlike(other)
     }
 
     /// Has its parts brought into the processor's caches, without looking at them.

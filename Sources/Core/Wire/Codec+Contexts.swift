@@ -7,53 +7,21 @@ import NIOCore
 
 extension ContextQuery {
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: keys.reduce(40) { $0 + 40 + $1.key.bytes.readableBytes }) {
-            $0.field(1, varint: epoch.rawValue)
-            for key in keys {
-                $0.present(2) {
-                    $0.field(1, fixed64: key.request)
-                    $0.field(2, varint: UInt64(key.partition.rawValue))
-                    $0.present(3, bytes: key.key.bytes)
-                }
-            }
-            $0.field(3, varint: exchange)
-        }
+        rows.encode(under: epoch, into: &out)
+        out.writeField(3, varint: exchange)
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
-        self.init(epoch: Epoch(0), keys: [])
-        while try reader.next() {
-            switch reader.field {
-            case 1: epoch = try reader.epoch()
-            case 2: keys.append(try reader.message(Key.init(decoding:)))
-            case 3: exchange = try reader.varint()
-            default: try reader.skip()
-            }
-        }
-    }
-}
-
-extension ContextQuery.Key {
-    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
-        var request: UInt64 = 0
-        var partition = PartitionIndex(0)
-        var key: ObjectKey?
-        while try reader.next() {
-            switch reader.field {
-            case 1: request = try reader.fixed64()
-            case 2: partition = try reader.partition()
-            case 3: key = try reader.key()
-            default: try reader.skip()
-            }
-        }
-        guard let key else { throw .missingField(3) }
-        self.init(request: request, partition: partition, key: key)
+        let fields = try reader.rows()
+        self.init(epoch: fields.epoch, rows: try KeyRows(checking: fields.bytes) { _, _ in }, exchange: fields.exchange)
     }
 }
 
 extension ContextReply {
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: answers.reduce(40) { $0 + 50 + ByteWriter.mostDotSize * ($1.context?.count ?? 0) }) {
+        out.write(
+            atMost: answers.indices.reduce(40) { $0 + 50 + ByteWriter.mostDotSize * (answers[$1].context?.count ?? 0) }
+        ) {
             $0.field(1, varint: epoch.rawValue)
             for answer in answers {
                 $0.present(2) {
@@ -71,6 +39,7 @@ extension ContextReply {
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var (isRead, leads) = (false, [Lead]())
         self.init(epoch: Epoch(0), answers: [])
+        answers.reserveCapacity(Prefetch.keysAtOnce)
         while try reader.next() {
             switch reader.field {
             case 1: epoch = try reader.epoch()

@@ -270,7 +270,7 @@ extension RequestOptions {
     }
 
     fileprivate func encode(into out: inout ByteWriter) {
-        if !counts.isEmpty {
+        if rare != nil {
             out.optional(1, r)
             out.optional(2, w)
             out.optional(3, pr)

@@ -43,16 +43,19 @@ extension Response {
         try fields.read(&reader)
         guard let result = fields.result.take() else { throw .missingField(3) }
         guard fields.hasReceipt else { throw .missingField(6) }
-        self.init(id: fields.id, reply: ClientReply(result: result, receipt: fields.receipt, answer: fields.answer))
+        let receipt = exchange(&fields.receipt, with: Fields.noReceipt)
+        self.init(id: fields.id, reply: ClientReply(result: result, receipt: receipt, answer: fields.answer.take()))
     }
 
     /// Filled in place: as local variables these 225 bytes would be copied twice for each field.
     private struct Fields {
         var id = RequestID(origin: 0, sequence: 0)
         var result: ClientResult?
-        var receipt = Receipt(coordinator: MemberNumber(0), epoch: Epoch(0))
+        var receipt = noReceipt
         var hasReceipt = false
         var answer: ByteBuffer?
+
+        static var noReceipt: Receipt { Receipt(coordinator: MemberNumber(0), epoch: Epoch(0)) }
 
         @inline(never)
         mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
@@ -118,7 +121,7 @@ extension Failure {
 
 extension Receipt {
     fileprivate var mostBytes: Int {
-        17 * 20 + ByteWriter.mostDotSize + 20 * responders.count + (zone.map { 60 + $0.name.utf8.count } ?? 0)
+        17 * 20 + ByteWriter.mostDotSize + 20 * answers.count + (zone.map { 60 + $0.name.utf8.count } ?? 0)
     }
 
     fileprivate func encode(into out: inout ByteWriter) {
@@ -132,7 +135,7 @@ extension Receipt {
         out.field(8, count: met)
         out.field(9, count: metPrimary)
         out.field(10, count: metDurable)
-        for responder in responders { out.present(11) { responder.encode(into: &$0) } }
+        for place in answers.indices { out.present(11) { answers[place].encode(into: &$0) } }
         out.field(12, zigzag: duration.nanoseconds)
         if let written { out.present(13) { $0.dot(written) } }
         out.field(14, varint: round)
@@ -157,9 +160,8 @@ extension Receipt {
         case 9: metPrimary = try reader.count()
         case 10: metDurable = try reader.count()
         case 11:
-            guard responders.count < Limits.maxResponders else { throw .valueOutOfRange(field: 11) }
-            if responders.isEmpty { responders.reserveCapacity(4) }
-            responders.append(try reader.message(Responder.init(decoding:)))
+            guard answers.count < Limits.maxResponders else { throw .valueOutOfRange(field: 11) }
+            answers.append(try reader.message(Responder.init(decoding:)))
         case 12: duration = try reader.span()
         case 13:
             written = try reader.withBytes { $0.wholeDot }

@@ -61,7 +61,7 @@ extension ClientRequest {
         self.init(key: scope, operation: .get, options: options)
     }
 
-    @inlinable package var isPoll: Bool { !parts.options.counts.isEmpty && parts.options.counts[0].poll != nil }
+    @inlinable package var isPoll: Bool { parts.options.rare?[0].poll != nil }
 
     /// Whether this is a poll of a watcher that has caught up.
     package var mayBeHeld: Bool { isPoll && options.poll?.readableBytesView.first == Self.heldKind }

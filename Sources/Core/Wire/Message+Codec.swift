@@ -37,10 +37,10 @@ extension Message {
     @discardableResult
     public func encode(into out: inout ByteBuffer, packing: Bool = true) -> Int {
         switch self {
-        case .store(let store): out.writeFrame(.store) { $0.write(atMost: store.mostBytes) { store.encode(into: &$0) } }
+        case .store(let store): out.writeFrame(.store) { store.encode(into: &$0) }
         case .storeBatch(let batch): out.writeFrame(.storeBatch) { batch.encode(into: &$0) }
         case .storeReply(let reply): out.writeFrame(.storeReply) { reply.encode(into: &$0) }
-        case .fetch(let fetch): out.writeFrame(.fetch) { $0.write(atMost: fetch.mostBytes) { fetch.encode(into: &$0) } }
+        case .fetch(let fetch): out.writeFrame(.fetch) { fetch.encode(into: &$0) }
         case .fetchReply(let reply): out.writeFrame(.fetchReply) { reply.encode(into: &$0) }
         case .fetchBatch(let batch): out.writeFrame(.fetchBatch) { batch.encode(into: &$0) }
         case .contextQuery(let query): out.writeFrame(.contextQuery) { query.encode(into: &$0) }
@@ -89,14 +89,10 @@ extension Message {
         do {
             let reader = ProtobufReader(consume body)
             switch kind {
-            case .store:
-                var reader = reader
-                return .store(try Store(decoding: &reader))
+            case .store: return .store(try Store(decoding: reader))
             case .storeBatch: return .storeBatch(try StoreBatch(decoding: reader))
             case .storeReply: return .storeReply(try StoreReply(decoding: reader))
-            case .fetch:
-                var reader = reader
-                return .fetch(try Fetch(decoding: &reader))
+            case .fetch: return .fetch(try Fetch(decoding: reader))
             case .fetchReply: return .fetchReply(try FetchReply(decoding: reader))
             case .fetchBatch: return .fetchBatch(try FetchBatch(decoding: reader))
             case .contextQuery: return .contextQuery(try ContextQuery(decoding: reader))

@@ -10,25 +10,38 @@ public struct ContextQuery: Hashable, Sendable {
     public struct Key: Hashable, Sendable {
         /// The asker's number of the write; comes back in the reply.
         public var request: UInt64
-        public var partition: PartitionIndex
+        public var group: Group
         public var key: ObjectKey
 
-        public init(request: UInt64, partition: PartitionIndex, key: ObjectKey) {
+        public init(request: UInt64, group: Group, key: ObjectKey) {
             self.request = request
-            self.partition = partition
+            self.group = group
             self.key = key
         }
     }
 
     public var epoch: Epoch
-    public var keys: [Key]
+    /// A row has nothing behind its key.
+    package private(set) var rows: KeyRows
     /// Names a query without keys, the flush before a listing. Its reply arrives behind all earlier writes of the other owner. Else 0.
     public var exchange: UInt64
 
     public init(epoch: Epoch, keys: [Key], exchange: UInt64 = 0) {
         self.exchange = exchange
         self.epoch = epoch
-        self.keys = keys
+        rows = KeyRows()
+        for key in keys { append(key.key, in: key.group, for: key.request) }
+    }
+
+    package init(epoch: Epoch, rows: KeyRows, exchange: UInt64 = 0) {
+        (self.epoch, self.rows, self.exchange) = (epoch, rows, exchange)
+    }
+
+    /// O(count).
+    public var keys: [Key] { rows.map { Key(request: $0.exchange, group: $0.group, key: rows.key(of: $0)) } }
+
+    package mutating func append(_ key: ObjectKey, in group: Group, for request: UInt64) {
+        rows.append(atMost: KeyRow.headBytes + key.bytes.readableBytes) { $0.row(request, group, key) }
     }
 }
 

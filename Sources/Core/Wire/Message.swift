@@ -93,10 +93,10 @@ public struct Hello: Hashable, Sendable {
     /// From a member, for the nodes that join through it.
     public var ports = ProtocolPorts()
 
-    /// What this program speaks with clients, whose messages are the same in both versions.
-    public static let versions: ClosedRange<UInt32> = 4 ... 5
+    /// What this program speaks with clients, whose messages are the same in all of these versions.
+    public static let versions: ClosedRange<UInt32> = 4 ... 6
     /// The oldest version that another member may speak.
-    public static let oldestOfMembers: UInt32 = 5
+    public static let oldestOfMembers: UInt32 = 6
     /// The newest version that both ends speak; nil where there is none.
     public var spoken: UInt32? {
         let newest = min(maxVersion, Self.versions.upperBound)
@@ -292,7 +292,10 @@ public struct Fetch: Hashable, Sendable {
     /// The `CausalObject.digest` that the asker already holds: an equal replica answers `same`.
     public var digest: UInt64?
     /// What the client wants to be covered; empty where it asks for nothing.
-    public var floor: VersionVector
+    public var floor: VersionVector {
+        get { if case .present(let floor, _) = details { floor } else { VersionVector() } }
+        set { details = Details(newValue, abridgement) }
+    }
 
     /// The receiver is a fallback: what it keeps for owners is asked for, all hints of the key merged.
     public var hints: Bool
@@ -301,12 +304,28 @@ public struct Fetch: Hashable, Sendable {
     public var timeLeft: TimeSpan
 
     /// Of a large object only this is needed.
-    public var abridgement: Abridgement?
+    public var abridgement: Abridgement? {
+        get { if case .present(_, let abridgement) = details { abridgement } else { nil } }
+        set { details = Details(floor, newValue) }
+    }
 
     /// The replica neither loads nor sends more bytes than this, and reports the size instead; nil: any size.
     package var allowance: UInt32?
 
     package var wait = Wait.none
+    @usableFromInline var details: Details?
+
+    /// Whether it has a floor or an abridgement. Few fetches have, so these lie in a box.
+    @inlinable package var hasDetails: Bool { if case .some = details { true } else { false } }
+
+    @usableFromInline indirect enum Details: Hashable, Sendable {
+        case present(VersionVector, Abridgement?)
+
+        init?(_ floor: VersionVector, _ abridgement: Abridgement?) {
+            if floor.isEmpty, abridgement == nil { return nil }
+            self = .present(floor, abridgement)
+        }
+    }
 
     /// What a read waits for, so that it misses no ordered command that was answered (Rules, section 10, rule 12).
     package enum Wait: UInt8, Hashable, Sendable {
@@ -318,19 +337,25 @@ public struct Fetch: Hashable, Sendable {
     }
 
     public init(
-        exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
-        floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan,
-        abridgement: Abridgement? = nil
+        exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?, hints: Bool = false,
+        timeLeft: TimeSpan
     ) {
         self.exchange = exchange
         self.epoch = epoch
         self.group = group
         self.key = key
         self.digest = digest
-        self.floor = floor
         self.hints = hints
-        self.abridgement = abridgement
         self.timeLeft = timeLeft
+    }
+
+    public init(
+        exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
+        floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan, abridgement: Abridgement? = nil
+    ) {
+        self.init(
+            exchange: exchange, epoch: epoch, group: group, key: key, digest: digest, hints: hints, timeLeft: timeLeft)
+        details = Details(floor, abridgement)
     }
 }
 

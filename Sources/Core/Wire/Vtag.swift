@@ -11,15 +11,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// The vtag of the sibling that `dot` wrote: 22 characters of `0-9 A-Z a-z`.
-public func vtag(of dot: Dot) -> String {
-    withUnsafeTemporaryAllocation(byteCount: 24, alignment: 8) { bytes in
-        bytes.storeBytes(of: dot.replica.member.rawValue.littleEndian, toByteOffset: 0, as: UInt32.self)
-        bytes.storeBytes(of: dot.replica.incarnation.sub.littleEndian, toByteOffset: 4, as: UInt32.self)
-        bytes.storeBytes(of: dot.replica.incarnation.nonce.littleEndian, toByteOffset: 8, as: UInt64.self)
-        bytes.storeBytes(of: dot.counter.littleEndian, toByteOffset: 16, as: UInt64.self)
-        return base62(stableHash128(UnsafeRawBufferPointer(bytes), domain: 0x7674_6167_206f_6620))
-    }
-}
+public func vtag(of dot: Dot) -> String { String(atMost: ByteWriter.vtagBytes) { $0.vtag(of: dot) } }
 
 /// The entity tag of an object with several siblings: a function of all that its context has seen.
 public func vtag(ofContext context: VersionVector) -> String {
@@ -29,20 +21,30 @@ public func vtag(ofContext context: VersionVector) -> String {
 }
 
 /// 22 base62 digits, the most significant first: 62^22 is just above 2^128.
-public func base62(_ number: UInt128) -> String {
-    let digits: StaticString = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-    return String(unsafeUninitializedCapacity: 22) { out in
-        // A division of 128 bits is a call, so ten digits are split off at once.
-        var (higher, rest) = (number, UInt64(0))
-        for place in 0 ..< 22 {
-            if place.isMultiple(of: 10) {
-                let parts = higher.quotientAndRemainder(dividingBy: 839_299_365_868_340_224)
-                (higher, rest) = (parts.quotient, UInt64(parts.remainder))
-            }
-            out[21 - place] = digits.utf8Start[Int(rest % 62)]
-            rest /= 62
+public func base62(_ number: UInt128) -> String { String(atMost: ByteWriter.vtagBytes) { $0.base62(number) } }
+
+extension ByteWriter {
+    package static var vtagBytes: Int { 22 }
+
+    package mutating func vtag(of dot: Dot) {
+        let replica = UInt64(dot.replica.member.rawValue) | UInt64(dot.replica.incarnation.sub) << 32
+        let words = (replica.littleEndian, dot.replica.incarnation.nonce.littleEndian, dot.counter.littleEndian)
+        base62(withUnsafeBytes(of: words) { stableHash128($0, domain: 0x7674_6167_206f_6620) })
+    }
+
+    fileprivate mutating func base62(_ number: UInt128) {
+        let digits: StaticString = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+        let out = room(Self.vtagBytes)
+        @inline(__always) func write(_ part: UInt128, to places: Range<Int>) {
+            var rest = UInt64(part)
+            for place in places.reversed() { (out[place], rest) = (digits.utf8Start[Int(rest % 62)], rest / 62) }
         }
-        return 22
+        // A division of 128 bits is a call, so ten digits are split off at once.
+        let ten: UInt128 = 839_299_365_868_340_224
+        let (middle, high) = (number / ten, number / (ten * ten))
+        write(number &- middle &* ten, to: 12 ..< 22)
+        write(middle &- high &* ten, to: 2 ..< 12)
+        write(high, to: 0 ..< 2)
     }
 }
 

@@ -26,7 +26,8 @@ extension LawWorld {
         let value = try value(of: state.object)
         if encoded.values.insert(value).inserted { try checkCodec(value) }
         if let fault = T.fault(in: value) { throw LawFailure(.value, "at \(name(at)) \(show(value)): \(fault)") }
-        if let shown = outageFolding?.shown(state.object), try self.value(of: shown) != value {
+        let shown = state.object.keeping([])
+        if outageFolding?.isAllBookkeeping(state.object) == true, try self.value(of: shown) != value {
             throw LawFailure(.value, "\(name(at)) has \(show(value)), and clients get \(show(shown))")
         }
         let past = Past(events.filter { state.seen.contains($0.number) }, of: events)

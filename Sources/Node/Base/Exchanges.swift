@@ -1,3 +1,5 @@
+import CoteriePrimitives
+
 /// The correlation ids of one or more writes that get the same acknowledgement, in order. A single id needs no allocation.
 package struct Exchanges {
     package let first: UInt64
@@ -7,11 +9,13 @@ package struct Exchanges {
 
     package var count: Int { 1 + others.count }
 
-    package mutating func append(_ exchange: UInt64) { others.append(exchange) }
+    package mutating func append(_ exchange: UInt64) {
+        if others.isEmpty { others.reserveCapacity(Prefetch.keysAtOnce) }
+        others.append(exchange)
+    }
 
     package mutating func append(_ more: Exchanges) {
-        others.append(more.first)
-        others.append(contentsOf: more.others)
+        more.visit { append($0) }
     }
 
     @inline(__always)

@@ -65,7 +65,7 @@ public enum Input: Equatable, Sendable {
     case stop
 
     /// Whether it is a client's request, through whichever listener or node.
-    public var isRequest: Bool {
+    @inlinable public var isRequest: Bool {
         switch self {
         case .client, .connection(.request, _), .peer(.request, _): true
         default: false

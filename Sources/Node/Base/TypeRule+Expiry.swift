@@ -46,7 +46,7 @@ extension TypeRule {
 
     /// When a key of a replicated type expires as a whole, if that lies ahead.
     package func deadline(of object: CausalObject, at now: WallTime) -> WallTime? {
-        guard isTyped, takesTTL, let deadline = KeyTTL(of: object).deadline else { return nil }
+        guard isTyped, takesTTL, object.hasTTLMarks, let deadline = KeyTTL(of: object).deadline else { return nil }
         return now < deadline ? deadline : nil
     }
 
@@ -63,15 +63,19 @@ extension TypeRule {
 
     /// The object without what has expired or was removed, and without the marks of its TTL. **It must never be stored.**
     package func unexpired(_ object: CausalObject, at now: WallTime) -> CausalObject {
-        let object = ranked?.withoutRemoved(object) ?? object
-        if case .typed(let type) = self {
-            return type.takesTTL ? KeyTTL(of: object).unexpired(object, type.ranked, at: now) : object
-        }
-        let expired = expired(in: object, at: now)
-        if expired.isEmpty { return object }
         var rest = object
-        rest.drop(expired)
+        hideExpired(in: &rest, at: now)
         return rest
+    }
+
+    /// The same in place.
+    func hideExpired(in object: inout CausalObject, at now: WallTime) {
+        if let ranked, ranked.hasRemovedRank(object) { object = ranked.withoutRemoved(object) }
+        switch self {
+        case .siblings, .lastWriterWins: object.drop(expired(in: object, at: now))
+        case .typed(let type):
+            if type.takesTTL, object.hasTTLMarks { object = KeyTTL(of: object).unexpired(object, type.ranked, at: now) }
+        }
     }
 
     /// Whether the key exists for a client at that time.

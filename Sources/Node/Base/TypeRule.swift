@@ -180,13 +180,18 @@ package enum TypeRule: Sendable {
 
     /// The object as a client sees it. The context also covers hidden values, so a write with that context replaces them.
     package func shown(_ object: CausalObject, at now: WallTime) -> CausalObject {
-        let object = unexpired(object, at: now)
-        if let folding = outageFolding { return folding.shown(object) }
-        guard case .lastWriterWins = self, object.siblings.count > 1 else { return object }
         var shown = object
-        let latest = LastWriterWins.latest(in: object)
-        shown.retain { $0.dot == latest?.dot }
+        show(&shown, at: now)
         return shown
+    }
+
+    /// The same in place.
+    package func show(_ object: inout CausalObject, at now: WallTime) {
+        hideExpired(in: &object, at: now)
+        if outageFolding?.isAllBookkeeping(object) == true { object = object.keeping([]) }
+        guard case .lastWriterWins = self, object.siblings.count > 1 else { return }
+        let latest = LastWriterWins.latest(in: object)
+        object.retain { $0.dot == latest?.dot }
     }
 
     /// Throws if the type does not accept the operation. The failure names the type and what it accepts.

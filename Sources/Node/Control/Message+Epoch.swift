@@ -23,9 +23,8 @@ extension Message {
         switch self {
         case .store(let store): (store.epoch, .request)
         case .fetch(let fetch): (fetch.epoch, .request)
-        // The parts of a batch leave under one layout.
-        case .storeBatch(let batch): batch.stores.first.map { ($0.epoch, .request) }
-        case .fetchBatch(let batch): batch.fetches.first.map { ($0.epoch, .request) }
+        case .storeBatch(let batch): (batch.epoch, .request)
+        case .fetchBatch(let batch): (batch.epoch, .request)
         case .contextQuery(let query): (query.epoch, .request)
         case .ordering(let ordering): (ordering.epoch, .request)
         case .request(let request): (request.epoch, .request)

@@ -15,6 +15,8 @@ final class Admission: NodePart {
     let view: ClusterView
     private let replica: Replica
     private let requests: RequestTable
+    private var lastRead = LastResolved()
+    private var lastWrite = LastResolved()
 
     init(_ view: ClusterView, _ replica: Replica, _ requests: RequestTable) {
         self.view = view
@@ -23,9 +25,12 @@ final class Admission: NodePart {
     }
 
     /// Nil if the request has been answered or handed back.
-    /// - Parameter timeLeft: when the request was sent; nil for a listener's request.
+    /// - Parameters:
+    ///   - place: of the request's key, if that was resolved on its arrival.
+    ///   - timeLeft: when the request was sent; nil for a listener's request.
     func admit(
-        _ request: consuming ClientRequest, for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now,
+        _ request: consuming ClientRequest, at place: KeyPlace?, for target: ReplyTarget, timeLeft: TimeSpan?,
+        _ now: Now,
         _ effects: inout Effects
     ) -> Coordination? {
         let writeID = request.operation.isWrite ? target.requestID : nil
@@ -33,7 +38,7 @@ final class Admission: NodePart {
         let rule: TypeRule
         do {
             if let timeLeft { try checkTime(timeLeft, now) }
-            (plan, rule) = try self.plan(&request, forwardedBy: omits(.askersZone) ? nil : target.member)
+            (plan, rule) = try self.plan(&request, at: place, forwardedBy: omits(.askersZone) ? nil : target.member)
         } catch {
             let reply = requests.refuse(target, error, &effects)
             if let writeID { requests.deduplication.remember(writeID, reply) }
@@ -47,12 +52,10 @@ final class Admission: NodePart {
             request.options.projection = projection
         }
         if !request.options.isAdmitted, defers(request, plan, for: target, timeLeft: timeout, &effects) { return nil }
-        let coordination = Coordination(
-            target: target, request: request, plan: plan, rule: rule, started: now.monotonic,
-            deadline: now.monotonic + timeout)
+        requests.count(request.operation)
+        let coordination = requests.make(request, for: target, plan, rule, started: now.monotonic, timeout: timeout)
         coordination.lookAt = requests.whenToLook(coordination, from: now.monotonic)
         requests.begin(coordination)
-        requests.count(coordination.request.operation)
         return coordination
     }
 
@@ -101,9 +104,12 @@ final class Admission: NodePart {
     }
 
     /// Where the request goes. Throws what is wrong with it. Afterwards `options.operationID` is left only for the ledger.
-    func plan(_ request: inout ClientRequest, forwardedBy member: MemberNumber? = nil) throws(Failure) -> (
-        RequestPlan, TypeRule
-    ) {
+    @inline(__always)
+    func plan(_ request: inout ClientRequest, at known: KeyPlace? = nil, forwardedBy member: MemberNumber? = nil)
+        throws(Failure) -> (
+            RequestPlan, TypeRule
+        )
+    {
         if view.isStopping { throw Failure(.shuttingDown, "this node is stopping") }
         if requests.underWay >= limits.maxRequestsInFlight {
             throw Failure(
@@ -117,19 +123,19 @@ final class Admission: NodePart {
         if isReserved, member == nil || request.key.isPage {
             throw Failure(.badRequest, "the bucket's name is reserved for the store's own keys")
         }
-        guard let place = layout.typeIndex(of: request.key) else {
+        let resolved =
+            known?.epoch == layout.epoch ? known : request.key.bytes.withUnsafeReadableBytes { layout.place(ofKey: $0) }
+        guard let place = resolved else {
             let known = layout.bucketTypes.map(\.name).joined(separator: ", ")
             throw Failure(
                 .unknownBucketType, "there is no bucket type '\(String(buffer: request.key.type))'; there are: \(known)"
             )
         }
-        let (type, rule) = (layout.bucketTypes[place], isReserved ? view.rule(of: request.key) : view.rules[place])
+        let rule = isReserved ? view.rule(of: request.key) : view.rules[place.type]
         let traits = try rule.check(request.operation)
         if let ttl = request.options.ttl { try rule.check(ttl) }
         if let procedure = request.options.procedure { try check(procedure, of: request, rule) }
-        var options = try ResolvedOptions.resolve(
-            request, traits: traits, type: type, properties: view.properties.effective(for: request.key, of: type),
-            asker: member ?? me, durability: settings.durability, limits: limits)
+        var options = try options(of: request, traits, at: place, asker: member ?? me)
         options.overwrites = rule.overwrites(request.operation, traits)
         if let id = request.options.operationID,
             !options.isOrdered || !request.operation.isWrite || traits?.keepsID == true
@@ -140,8 +146,39 @@ final class Admission: NodePart {
             }
         }
         return (
-            view.plan(for: layout.group(for: request.key, n: type.n), options, isRead: !request.operation.isWrite), rule
+            view.plan(for: place.group, options, isRead: !request.operation.isWrite), rule
         )
+    }
+
+    /// Most requests leave all choices to their bucket, and are like the request before.
+    @inline(__always)
+    private func options(
+        of request: ClientRequest, _ traits: OperationTraits?, at place: KeyPlace, asker: MemberNumber
+    ) throws(Failure) -> ResolvedOptions {
+        let question = LastResolved.Question(
+            request, traits, at: place, asker: asker, overrides: view.properties.changes)
+        let isWrite = request.operation.isWrite
+        if let question,
+            let known = isWrite
+                ? lastWrite.options(for: question, request.key) : lastRead.options(for: question, request.key)
+        {
+            return known
+        }
+        let options = try resolve(request, traits, layout.bucketTypes[place.type], asker: asker)
+        guard let question else { return options }
+        let last = LastResolved(
+            options, for: question, in: view.properties.isEmpty ? nil : request.key.prefixes.bucket.detached)
+        if isWrite { lastWrite = last } else { lastRead = last }
+        return options
+    }
+
+    @inline(never)
+    private func resolve(_ request: ClientRequest, _ traits: OperationTraits?, _ type: BucketType, asker: MemberNumber)
+        throws(Failure) -> ResolvedOptions
+    {
+        try ResolvedOptions.resolve(
+            request, traits: traits, type: type, properties: view.properties.effective(for: request.key, of: type),
+            asker: asker, durability: settings.durability, limits: limits)
     }
 
     private func check(_ procedure: Procedure, of request: borrowing ClientRequest, _ rule: TypeRule) throws(Failure) {
@@ -173,7 +210,11 @@ final class Admission: NodePart {
         if request.key.bytes.readableBytes > min(limits.maxTypeBytes, limits.maxBucketBytes, limits.maxKeyBytes) {
             try checkParts(of: request.key)
         }
-        try checkContext(request.operation.isWrite ? request.operation.context : request.options.floor, of: request.key)
+        guard request.operation.isWrite else {
+            if let floor = request.options.floor { try checkContext(floor, of: request.key) }
+            return
+        }
+        if let context = request.operation.context { try checkContext(context, of: request.key) }
         let size = request.operation.valueBytes
         switch request.operation {
         case .get, .delete: break
@@ -212,8 +253,8 @@ final class Admission: NodePart {
     }
 
     /// Refuses a context with too many entries that this cluster never wrote. Only an owner can tell; other nodes pass the request on.
-    private func checkContext(_ context: VersionVector?, of key: ObjectKey) throws(Failure) {
-        guard let context, context.count > limits.maxContextEntries, replica.service == .serving,
+    private func checkContext(_ context: VersionVector, of key: ObjectKey) throws(Failure) {
+        guard context.count > limits.maxContextEntries, replica.service == .serving,
             let group = view.ownGroup(of: key)
         else { return }
         let unknown = context.lastDots.count { !replica.store.clocks.hasHandled($0, in: group) }
@@ -230,7 +271,7 @@ final class Admission: NodePart {
         _ effects: inout Effects
     ) -> Bool {
         let isWhole = !request.operation.isWrite && request.options.projection == nil
-        let stored = plan.owners.contains(me) ? replica.store.cost(plan.group, request.key, isWhole: isWhole) : 0
+        let stored = plan.ownPlace != nil ? replica.store.cost(plan.group, request.key, isWhole: isWhole) : 0
         if case .member(_, let id) = target {
             guard let allowance = request.options.allowance, stored > allowance else { return false }
             var failure = Failure(.overloaded, "the object has \(stored) bytes; the allowance is \(allowance)")

@@ -47,6 +47,8 @@ struct RequestPlan {
     let fallbacks: [MemberNumber]
     let options: ResolvedOptions
     let epoch: Epoch
+    /// This node's place among the owners, if it is one.
+    let ownPlace: Int?
 }
 
 /// What a read is for.
@@ -61,7 +63,7 @@ enum ReadPurpose: Equatable {
     var needsQuorum: Bool { if case .allOwners = self { false } else { true } }
 }
 
-/// A request under way. It stays under 1,008 bytes: for larger blocks glibc's allocator consolidates its free lists each time.
+/// A request under way. When the request has ended, `RequestTable` uses the object for a later one.
 final class Coordination {
     enum Phase {
         /// It is being dispatched, or waits for a newer layout. Can transition to: any phase.
@@ -73,11 +75,11 @@ final class Coordination {
         /// It waits behind a ranked write of its key. Can transition to: any phase.
         case queued
         /// Can transition to: `reading` (anew), `loading`, `writing`, `forwarded`.
-        case reading(ReadMachine, ReadPurpose)
+        case reading(ReadPurpose)
         /// A write waits for the own record, for the own hints, or for room. Can transition to: `reading`, `writing`, `forwarded`.
         case loading
         /// The write has its dot, and acknowledgements are counted. Can transition to: `writing` (anew).
-        case writing(WriteMachine)
+        case writing
         /// The write is at an owner. Can transition to: `forwarded` (another owner), `loading`, `arrived`.
         indirect case forwarded(Forwarding)
         /// Another owner was asked for what an update needs. Can transition to: `loading`, `writing`, `demanding` (the next owner).
@@ -97,14 +99,17 @@ final class Coordination {
 
     /// The request's id at this node. It changes when earlier answers are to count no more.
     var id: UInt64 = 0
-    var target: ReplyTarget
-    var request: ClientRequest
+    var target = ReplyTarget.none
+    /// Nil between two requests.
+    private var held: ClientRequest?
     var plan: RequestPlan
-    /// A copy of `request.key`: a constant is read without counting references.
-    let key: ObjectKey
-    let rule: TypeRule
-    let started: Instant
-    let deadline: Instant
+    private(set) var rule = TypeRule.siblings
+    private(set) var isWrite = false
+    private(set) var started = Instant(nanoseconds: 0)
+    private(set) var deadline = Instant(nanoseconds: 0)
+    /// Of the latest read and the latest write. The phase says which of them is under way.
+    let read = ReadMachine()
+    let write = WriteMachine()
     var phase = Phase.arrived
     var ranking = Ranking()
     var turn = KeyQueues.Turn.free
@@ -128,20 +133,40 @@ final class Coordination {
     /// The memory of its object, once it is kept only for late answers.
     var lingeringBytes: Int?
 
-    init(
-        target: ReplyTarget, request: ClientRequest, plan: RequestPlan, rule: TypeRule, started: Instant,
+    init(plan: RequestPlan) { self.plan = plan }
+
+    /// Takes a request. The object must be new or cleared.
+    @inline(__always)
+    func begin(
+        _ request: consuming ClientRequest, for target: ReplyTarget, _ rule: TypeRule, started: Instant,
         deadline: Instant
     ) {
-        key = request.key
+        (self.target, self.started, self.deadline, isWrite) = (target, started, deadline, request.operation.isWrite)
+        held = consume request
         self.rule = rule
-        self.target = target
-        self.request = request
-        self.plan = plan
-        self.started = started
-        self.deadline = deadline
     }
 
-    var isWrite: Bool { request.operation.isWrite }
+    /// Forgets the request, and lets go of all that it has brought or found.
+    func clear() {
+        read.clear()
+        if isWrite || plan.options.isOrdered {
+            write.clear()
+            (ranking, preparation, answer) = (Ranking(), WritePreparation(), nil)
+        }
+        (held, phase, turn) = (nil, .arrived, .free)
+        (isFallback, isInDoubt, isExpiry, isAwaitingRoom, isAnswered) = (false, false, false, false, false)
+        (lookAt, parkedUntil, asked, lingeringBytes) = (nil, nil, nil, nil)
+    }
+
+    var request: ClientRequest {
+        @inline(__always) get {
+            guard let held else { preconditionFailure("a request is used after its end") }
+            return held
+        }
+        set { held = newValue }
+    }
+
+    @inline(__always) var key: ObjectKey { request.key }
 
     /// Whether it is carried out at one owner, to which other nodes forward it.
     var isForOneOwner: Bool { isWrite || plan.options.isOrdered }
@@ -151,7 +176,7 @@ final class Coordination {
 
     /// Takes the values out if the read has asked for none.
     func omitUnwantedValues(of object: inout CausalObject) {
-        guard request.options.head, !object.siblings.isEmpty else { return }
+        guard plan.options.head, !object.siblings.isEmpty else { return }
         object = request.options.projection.flatMap { rule.project(object, $0) } ?? rule.omittingValues(of: object)
     }
 

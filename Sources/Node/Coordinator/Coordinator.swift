@@ -52,13 +52,14 @@ package final class Coordinator: NodePart {
 
     package func handle(_ input: CoordinatorInput, _ now: Now, _ effects: inout Effects) {
         switch input {
-        case .request(let token, let request): arrive(request, for: .listener(token), timeLeft: nil, now, &effects)
-        case .clientRequest(let request, let connection):
+        case .request(let token, let request, let place):
+            arrive(request, at: place, for: .listener(token), timeLeft: nil, now, &effects)
+        case .clientRequest(let request, let connection, let place):
             requests.deduplication.noteDeadline(of: request, at: now.monotonic, limits: limits)
             requests.deduplication.forget(before: request.firstIncomplete, of: request.id)
             let target = ReplyTarget.connection(connection, request.id)
             if request.request.operation.isWrite, admission.replays(request.id, for: target, &effects) { return }
-            arrive(request.request, for: target, timeLeft: request.timeLeft, now, &effects)
+            arrive(request.request, at: place, for: target, timeLeft: request.timeLeft, now, &effects)
         case .message(let message, let member): receive(message, from: member, now, &effects)
         case .unsent(let message, let member): unsent(message, to: member, now, &effects)
         case .connected(let member, let nonce):
@@ -74,7 +75,9 @@ package final class Coordinator: NodePart {
         case .timer(.deadlines): deadlinesAreDue(now, &effects)
         case .timer(.hintPauses), .stop: writes.hints.endPauses(now, &effects)
         case .timer(let name): preconditionFailure("\(name) is no timer of the coordinator")
-        case .tick: reads.tick()
+        case .tick:
+            reads.tick()
+            requests.dropSpare()
         case .sendWrites: peers.sendWrites(&effects)
         case .resumeRequests: resumeRequests(now, &effects)
         case .flush: flush(now, &effects)
@@ -104,6 +107,7 @@ package final class Coordinator: NodePart {
         case .collect(let key): expire(key, isUrgent: false, by: view.node.procedures?.collection, now, &effects)
         }
         resumeWritesAfterReads(now, &effects)
+        requests.clearEnded()
     }
 
     private func forEachRequest(_ body: (Coordination) -> Void) {
@@ -117,9 +121,11 @@ package final class Coordinator: NodePart {
     // MARK: Arrival
 
     private func arrive(
-        _ request: ClientRequest, for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now, _ effects: inout Effects
+        _ request: ClientRequest, at place: KeyPlace? = nil, for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now,
+        _ effects: inout Effects
     ) {
-        guard let coordination = admission.admit(request, for: target, timeLeft: timeLeft, now, &effects) else {
+        guard let coordination = admission.admit(request, at: place, for: target, timeLeft: timeLeft, now, &effects)
+        else {
             return
         }
         let ranks = ranker.mayAsk(coordination, now)
@@ -190,9 +196,8 @@ package final class Coordinator: NodePart {
         guard let (plan, rule) = try? admission.plan(&request, forwardedBy: me) else {
             return isUrgent ? () : events.append(.expiryEnded)
         }
-        let coordination = Coordination(
-            target: .none, request: request, plan: plan, rule: rule, started: now.monotonic,
-            deadline: now.monotonic + plan.options.timeout)
+        let coordination = requests.make(
+            request, for: .none, plan, rule, started: now.monotonic, timeout: plan.options.timeout)
         requests.begin(coordination)
         if isUrgent { return ownerWrites.load(coordination, now, &effects) }
         (coordination.isExpiry, coordination.preparation.hasReadMajority) = (true, true)
@@ -208,7 +213,9 @@ package final class Coordinator: NodePart {
         case .storeReply(let reply): writes.receive(reply, from: member, now, &effects)
         case .fetchReply(let reply): reads.receive(reply, from: member, now, &effects)
         case .contextReply(let reply):
-            for answer in reply.answers { ranker.answered(answer.request, by: member, answer.context) }
+            for place in reply.answers.indices {
+                ranker.answered(reply.answers[place].request, by: member, reply.answers[place].context)
+            }
         case .request(let request):
             requests.deduplication.noteDeadline(of: request, at: now.monotonic, limits: limits)
             let target = ReplyTarget.member(member, request.id)
@@ -245,7 +252,7 @@ package final class Coordinator: NodePart {
                 reads.answered(coordination, by: member, .failed(.insufficientReplicas), now, &effects)
             }
         case .fetchBatch(let batch): for fetch in batch.fetches { unsent(.fetch(fetch), to: member, now, &effects) }
-        case .contextQuery(let query): for key in query.keys { ranker.answered(key.request, by: member, nil) }
+        case .contextQuery(let query): for row in query.rows { ranker.answered(row.exchange, by: member, nil) }
         case .request(let request):
             guard let coordination = requests.forwards[request.id].flatMap({ requests[$0] }) else { return }
             switch coordination.phase {
@@ -262,9 +269,9 @@ package final class Coordinator: NodePart {
     /// A member has gone away, and will not answer what this request has asked it.
     private func lose(_ member: MemberNumber, for coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         switch coordination.phase {
-        case .reading(let machine, _) where machine.isWaiting(for: member):
+        case .reading where coordination.read.isWaiting(for: member):
             reads.answered(coordination, by: member, .failed(.insufficientReplicas), now, &effects)
-        case .writing(let machine) where machine.isWaiting(for: member):
+        case .writing where coordination.write.isWaiting(for: member):
             writes.acknowledged(coordination, by: member, .failed, now, &effects)
         case .forwarded(let forwarding) where forwarding.owner == member:
             forwarder.ownerDisconnected(coordination, forwarding, now)
@@ -283,8 +290,8 @@ package final class Coordinator: NodePart {
             }
         case .write(let id):
             guard let coordination = requests[id] else { return }
-            if case .writing(let machine) = coordination.phase {
-                writes.wholeLoaded(coordination, machine, local, now, &effects)
+            if case .writing = coordination.phase {
+                writes.wholeLoaded(coordination, coordination.write, local, now, &effects)
             } else {
                 ownerWrites.loaded(coordination, local, now, &effects)
             }
@@ -311,17 +318,15 @@ package final class Coordinator: NodePart {
                 resume(coordination, now, &effects)
             }
         }
-        while requests.keyQueues.hasReleased {
-            for key in requests.keyQueues.takeReleased() { passOn(key, now, &effects) }
-        }
+        while let key = requests.keyQueues.nextReleased() { passOn(key, now, &effects) }
         reads.hedge(now)
     }
 
     /// Begins the requests that have waited for a key, up to the next one that holds it.
-    private func passOn(_ key: ObjectKey, _ now: Now, _ effects: inout Effects) {
+    private func passOn(_ key: KeyQueues.Mark, _ now: Now, _ effects: inout Effects) {
         while let id = requests.keyQueues.next(for: key) {
             guard let coordination = requests[id], case .waiting(let holds) = coordination.turn else { continue }
-            coordination.turn = holds ? .holding : .free
+            coordination.turn = holds ? .holding(key) : .free
             if coordination.ranking.stage != .asking || coordination.plan.epoch != layout.epoch {
                 resume(coordination, now, &effects)
             }
@@ -343,9 +348,9 @@ package final class Coordinator: NodePart {
     private func followLayout(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         switch coordination.phase {
         case .forwarded, .ordered: break
-        case .writing(let machine):
-            if !coordination.isFallback { writes.respread(coordination, machine, now, &effects) }
-        case .reading(let machine, let purpose) where machine.isDecided || !purpose.needsQuorum:
+        case .writing:
+            if !coordination.isFallback { writes.respread(coordination, coordination.write, now, &effects) }
+        case .reading(let purpose) where coordination.read.isDecided || !purpose.needsQuorum:
             reads.abandon(coordination, purpose)
         case .demanding(let demanding):
             let isAwaited =
@@ -430,9 +435,9 @@ package final class Coordinator: NodePart {
         switch coordination.phase {
         case .parked where coordination.parkedUntil.map { $0 <= now.monotonic } ?? true:
             dispatch(coordination, now, &effects)
-        case .reading(let machine, .catchUp)
+        case .reading(.catchUp)
         where requests.endOfCourtesy(coordination, from: coordination.asked ?? coordination.started) <= now.monotonic:
-            reads.handOver(coordination, machine, .catchUp)
+            reads.handOver(coordination, .catchUp)
         case .ranking: ranker.ownersAreLate(coordination)
         default: break  // The instant was set for a phase that is over.
         }
@@ -443,9 +448,9 @@ package final class Coordinator: NodePart {
         coordination.lookAt = nil
         requests.wake(coordination, at: coordination.deadline)
         switch coordination.phase {
-        case .writing(let machine): writes.lookForSilent(coordination, machine, now, &effects)
-        case .reading(let machine, _) where !machine.isDecided:
-            reads.lookForSilent(coordination, machine, now, &effects)
+        case .writing: writes.lookForSilent(coordination, coordination.write, now, &effects)
+        case .reading where !coordination.read.isDecided:
+            reads.lookForSilent(coordination, coordination.read, now, &effects)
         case .ranking: ranker.ownersAreLate(coordination)
         default: break
         }
@@ -453,8 +458,8 @@ package final class Coordinator: NodePart {
 
     private func timedOut(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         switch coordination.phase {
-        case .reading(let machine, let purpose): reads.timedOut(coordination, machine, purpose, now, &effects)
-        case .writing(let machine): writes.timedOut(coordination, machine, now, &effects)
+        case .reading(let purpose): reads.timedOut(coordination, coordination.read, purpose, now, &effects)
+        case .writing: writes.timedOut(coordination, coordination.write, now, &effects)
         case .demanding(let demanding): ownerWrites.demandTimedOut(coordination, demanding, now, &effects)
         case .parked:
             let connected = coordination.owners { $0 == me || view.isReachable($0) }

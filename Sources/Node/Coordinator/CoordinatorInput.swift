@@ -3,15 +3,16 @@
 import CoterieNodeBase
 import CoteriePrimitives
 import CoterieReplica
+import CoterieRing
 import CoterieStorage
 import CoterieWire
 
 /// An input of `Coordinator`.
 package enum CoordinatorInput {
     /// A request of one of this process's listeners.
-    case request(ReplyToken, ClientRequest)
+    case request(ReplyToken, ClientRequest, at: KeyPlace? = nil)
     /// A request of a client of the native protocol.
-    case clientRequest(Request, from: ConnectionToken)
+    case clientRequest(Request, from: ConnectionToken, at: KeyPlace? = nil)
     /// A forwarded request, or a reply to this coordinator.
     case message(Message, from: MemberNumber)
     case unsent(Message, to: MemberNumber)

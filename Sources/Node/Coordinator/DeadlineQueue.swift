@@ -1,7 +1,8 @@
-// The deadlines of requests in progress, as a binary heap: deadlines come nearly in order, so an insertion is O(1), unlike in a min-max
-// heap. Most requests finish long before their deadline. Their entries are dropped lazily, or all at once when they are the majority.
+// The deadlines of requests in progress. Most come in order, and join a queue; the others join a binary heap. Most requests finish long
+// before their deadline. Their entries are dropped lazily, or all at once when they are the majority.
 
 import CoteriePrimitives
+import DequeModule
 
 /// Deadlines with their request ids, the earliest first. Ties are broken by insertion order.
 struct DeadlineQueue {
@@ -15,33 +16,40 @@ struct DeadlineQueue {
         }
     }
 
+    private var inOrder: Deque<Entry> = []
     private var heap: [Entry] = []
     private var inserted: UInt64 = 0
 
-    var earliest: Instant? { heap.first?.at }
-    var count: Int { heap.count }
+    var earliest: Instant? { first?.at }
+    var count: Int { inOrder.count + heap.count }
 
-    /// O(log n).
+    private var isHeapFirst: Bool { !heap.isEmpty && (inOrder.isEmpty || Entry.before(heap[0], inOrder[0])) }
+    private var first: Entry? { isHeapFirst ? heap[0] : inOrder.first }
+
+    /// O(1) for the latest deadline, and otherwise O(log n).
     mutating func insert(_ request: UInt64, at instant: Instant) {
         inserted += 1
-        heap.append(Entry(at: instant, sequence: inserted, request: request))
+        let entry = Entry(at: instant, sequence: inserted, request: request)
+        guard let last = inOrder.last, instant < last.at else { return inOrder.append(entry) }
+        heap.append(entry)
         siftUp(heap.count - 1)
     }
 
     /// Takes the earliest request whose deadline is not after `now`. O(log n).
     mutating func popDue(at now: Instant) -> UInt64? {
-        guard let first = heap.first, first.at <= now else { return nil }
+        guard let first, first.at <= now else { return nil }
         removeFirst()
         return first.request
     }
 
     /// Also drops finished requests: after nil is returned, `earliest` belongs to a live request. Amortised O(log n).
     mutating func popDue(at now: Instant, isLive: (UInt64) -> Bool) -> UInt64? {
-        while let first = heap.first, !isLive(first.request) { removeFirst() }
+        while let first, !isLive(first.request) { removeFirst() }
         return popDue(at: now)
     }
 
     private mutating func removeFirst() {
+        guard isHeapFirst else { return inOrder.removeFirst(1) }
         let last = heap.removeLast()
         if !heap.isEmpty {
             heap[0] = last
@@ -51,7 +59,8 @@ struct DeadlineQueue {
 
     /// Drops the entries of finished requests if there are many. Amortised O(1) per insertion.
     mutating func prune(live: Int, isLive: (UInt64) -> Bool) {
-        guard heap.count > 1024, heap.count > 3 * live else { return }
+        guard count > 1024, count > 3 * live else { return }
+        inOrder.removeAll { !isLive($0.request) }
         heap.removeAll { !isLive($0.request) }
         for index in stride(from: heap.count / 2, through: 0, by: -1) { siftDown(index) }
     }

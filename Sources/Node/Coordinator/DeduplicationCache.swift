@@ -121,8 +121,8 @@ struct DeduplicationCache {
     /// Records the answer, unless the request was evicted. Refusals are recorded too: the sender believes that nothing was applied, so a
     /// late copy of the request must not be applied either.
     mutating func finish(_ id: RequestID, with reply: ClientReply) {
-        replace(id, by: .answered(reply))
-        guard let bytes = reply.returnedBytes else { return }
+        guard let bytes = reply.returnedBytes else { return replace(id, by: .answered(reply)) }
+        replace(id, by: .answered(reply.detached))
         objects.append((id, bytes))
         room -= bytes
         while room < 0 || objects.count > limit, let oldest = objects.popFirst() {
@@ -247,5 +247,13 @@ extension ClientReply {
         case .stored(_, nil), .object, .failed: answer?.storageCapacity
         case .stored(_, let object?): object.memory
         }
+    }
+
+    /// The payloads of a small object may be slices of far larger buffers, which `returnedBytes` does not count.
+    fileprivate var detached: ClientReply {
+        guard case .stored(let context, let object?) = result, !object.isExcerpt, !object.isLarger(than: 8 << 10),
+            let copy = try? CausalObject(decoding: object.encoded())
+        else { return self }
+        return ClientReply(result: .stored(context: context, object: copy), receipt: receipt, answer: answer)
     }
 }

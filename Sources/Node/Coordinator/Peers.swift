@@ -61,8 +61,13 @@ final class Peers: NodePart {
 
     // MARK: Reads
 
+    @inline(__always)
+    func isLate(_ owner: MemberNumber, _ now: Now) -> Bool {
+        !lateUntil.isEmpty && lateUntil[owner].map { now.monotonic < $0 } == true
+    }
+
     func promptness(of owner: MemberNumber, _ now: Now) -> Promptness {
-        guard !lateUntil.isEmpty, let until = lateUntil[owner], now.monotonic < until else { return .prompt }
+        guard isLate(owner, now), let until = lateUntil[owner] else { return .prompt }
         return view.peers[owner]?.silentSince == nil ? .late(until: until) : .silent
     }
 
@@ -116,7 +121,7 @@ final class Peers: NodePart {
 
     @inline(__always)
     func servesAsOwner(_ coordination: Coordination) -> Bool {
-        replica.service == .serving && coordination.plan.owners.contains(me)
+        replica.service == .serving && coordination.plan.ownPlace != nil
     }
 
     /// Whether this node may mint the write as a fallback. What has to be read first is left to owners.

@@ -4,6 +4,12 @@
 import CoterieRing
 import CoterieWire
 
+extension UInt32 {
+    /// The set of one owner, by its place in a preference list.
+    @inline(__always)
+    static func bit(_ place: Int) -> UInt32 { 1 &<< UInt32(truncatingIfNeeded: place) }
+}
+
 /// Where a request stands.
 enum Verdict: Equatable {
     case waiting
@@ -24,7 +30,7 @@ struct Uncounted: Equatable {
 
     init(_ places: UInt32) { (self.places, left) = (places, places.nonzeroBitCount) }
 
-    func contains(_ place: Int) -> Bool { places & 1 << place != 0 }
+    func contains(_ place: Int) -> Bool { places & .bit(place) != 0 }
 
     /// Takes any owner's answer.
     mutating func add(_ answer: Responder.Answer, at place: Int) {
@@ -76,7 +82,7 @@ struct ReadQuorum: Equatable {
 
     /// A fallback without a hint counts as neither "not found" nor a failure.
     /// - Parameter place: an owner's index.
-    mutating func add(_ answer: Responder.Answer, role: Responder.Role, at place: Int = 0) -> Verdict {
+    mutating func add(_ answer: Responder.Answer, role: Responder.Role, at place: Int = 0) {
         switch role {
         case .primary:
             uncounted.add(answer, at: place)
@@ -95,7 +101,6 @@ struct ReadQuorum: Equatable {
             }
         }
         if role == .primary, answer == .value || (answer == .notFound && notfoundOK) { primary += 1 }
-        return verdict
     }
 
     var verdict: Verdict {

@@ -19,8 +19,12 @@ final class RequestTable: NodePart {
     private let events: EventQueue<CoordinatorEvent>
     private var table: SlotTable<Coordination>
     private var deadlines = DeadlineQueue()
+    /// The objects of ended requests, for later ones. The first `cleared` are ready for that; callers may still look at the others.
+    private var spare: [Coordination] = []
+    private var cleared = 0
+    private static let mostSpare = 1_024
     var deduplication: DeduplicationCache
-    var keyQueues = KeyQueues()
+    var keyQueues: KeyQueues
     /// Reads that are answered, and kept for late answers.
     private var lingering = Lingering()
     /// By the id under which another owner was asked: forwarded writes and demands.
@@ -40,6 +44,7 @@ final class RequestTable: NodePart {
         self.replica = replica
         self.events = events
         table = SlotTable(life: view.node.nonce)
+        keyQueues = KeyQueues(seed: UInt32(truncatingIfNeeded: view.node.nonce))
         deduplication = DeduplicationCache(limit: settings.rememberedRequests, bytes: settings.rememberedBytes)
         foreground = ForegroundWatch(slowPercent: settings.background.slowPercent)
     }
@@ -51,6 +56,38 @@ final class RequestTable: NodePart {
 
     subscript(id: UInt64) -> Coordination? { table[id] }
     func contains(_ id: UInt64) -> Bool { table.contains(id) }
+
+    // MARK: Objects
+
+    /// A request without an id.
+    @inline(__always)
+    func make(
+        _ request: consuming ClientRequest, for target: ReplyTarget, _ plan: consuming RequestPlan, _ rule: TypeRule,
+        started: Instant, timeout: TimeSpan
+    ) -> Coordination {
+        let coordination: Coordination
+        if cleared > 0, cleared == spare.count {
+            cleared -= 1
+            coordination = spare.removeLast()
+            coordination.plan = plan
+        } else {
+            coordination = Coordination(plan: plan)
+        }
+        coordination.begin(request, for: target, rule, started: started, deadline: started + timeout)
+        return coordination
+    }
+
+    /// Call it only between two inputs, when nobody looks at an ended request any more.
+    @inline(__always)
+    func clearEnded() {
+        while cleared < spare.count {
+            spare[cleared].clear()
+            cleared += 1
+        }
+    }
+
+    /// A node at rest keeps no spare objects.
+    func dropSpare() { (spare, cleared) = ([], 0) }
 
     // MARK: Ids
 
@@ -83,6 +120,7 @@ final class RequestTable: NodePart {
         stopLingering(coordination)
         release(coordination)
         if coordination.isExpiry { events.append(.expiryEnded) }
+        if spare.count < Self.mostSpare { spare.append(coordination) }
     }
 
     private func release(_ coordination: Coordination) {
@@ -179,35 +217,52 @@ final class RequestTable: NodePart {
     }
 
     /// Answers a request. A read may live on for its repair.
+    @inline(__always)
     func answer(
         _ coordination: Coordination, _ result: consuming ClientResult, _ receipt: consuming Receipt,
         _ effects: inout Effects
     ) {
+        answer(coordination, with: ClientReply(result: result, receipt: receipt, answer: coordination.answer), &effects)
+    }
+
+    private func answer(_ coordination: Coordination, with reply: consuming ClientReply, _ effects: inout Effects) {
         precondition(!coordination.isAnswered, "a request is answered once")
         coordination.isAnswered = true
-        keyQueues.release(coordination.key, &coordination.turn)
+        keyQueues.release(&coordination.turn)
+        let (duration, request) = (reply.receipt.duration, coordination.request)
+        var code: ErrorCode?
+        if case .failed = reply.result { (reply, code) = failed(coordination, reply) }
+        // The node's own requests are background work, which must not yield to itself.
+        if coordination.target != .none {
+            if code == nil { latencies.record(duration, of: request.operation) }
+            if code == nil || code == .timeout { foreground.record(duration, isWrite: coordination.isWrite) }
+        }
+        if coordination.target.isClient {
+            hotKeys.count(request.key, at: coordination.started + duration)
+            if duration >= settings.slowRequest {
+                slowLog.add(request, began: coordination.started, code, reply.receipt)
+            }
+        }
+        if coordination.isWrite, let id = coordination.target.requestID { deduplication.finish(id, with: reply) }
+        deliver(reply, to: coordination.target, &effects)
+    }
+
+    /// Counts a failure, and returns the reply as it leaves: without a procedure's answer.
+    @inline(never)
+    private func failed(_ coordination: Coordination, _ reply: ClientReply) -> (ClientReply, ErrorCode?) {
+        guard var failure = reply.result.failure else { return (reply, nil) }
         // Only a refusal that the ledger remembers speaks for the earlier try too. An id that the operation keeps is not in it.
-        if coordination.isInDoubt, !receipt.isOrdered || coordination.request.options.operationID == nil,
-            case .failed(var failure) = result, failure.outcome == .notApplied
+        if coordination.isInDoubt, !reply.receipt.isOrdered || coordination.request.options.operationID == nil,
+            failure.outcome == .notApplied
         {
             failure.outcome = .unknown
             failure.message += " (and the owner that had it first is lost)"
-            result = .failed(failure)
         }
-        // The node's own requests are background work, which must not yield to itself.
         if coordination.target != .none {
-            measure(result.failure, of: coordination.request.operation, after: receipt.duration)
+            counters.failures[failure.code, default: 0] += 1
+            if failure.outcome == .unknown { counters.unknown += 1 }
         }
-        if coordination.target.isClient {
-            hotKeys.count(coordination.key, at: coordination.started + receipt.duration)
-            if receipt.duration >= settings.slowRequest {
-                slowLog.add(coordination.request, began: coordination.started, result.failure?.code, receipt)
-            }
-        }
-        let answer = result.failure == nil ? coordination.answer : nil
-        let reply = ClientReply(result: result, receipt: receipt, answer: answer)
-        if coordination.isWrite, let id = coordination.target.requestID { deduplication.finish(id, with: reply) }
-        deliver(reply, to: coordination.target, &effects)
+        return (ClientReply(result: .failed(failure), receipt: reply.receipt), failure.code)
     }
 
     /// The result of a write whose answer brings an object.
@@ -235,32 +290,21 @@ final class RequestTable: NodePart {
     }
 
     /// - Parameter counted: the answers that counted towards the request's own r or w; nil if `asked` is another quorum.
+    @inline(__always)
     func receipt(
         of coordination: Coordination, _ asked: AskedQuorum, met: Int = 0, metPrimary: Int = 0, metDurable: Int = 0,
-        counted: Int? = nil, responders: [Responder] = [], written: Dot? = nil, _ now: Now
+        counted: Int? = nil, responders: SmallList<Responder> = SmallList(), written: Dot? = nil, _ now: Now
     ) -> Receipt {
         var receipt = Receipt(
             coordinator: me, epoch: coordination.plan.epoch, asked: asked, met: met, metPrimary: metPrimary,
-            metDurable: metDurable,
-            responders: responders, duration: now.monotonic - coordination.started, written: written,
+            metDurable: metDurable, duration: now.monotonic - coordination.started, written: written,
             round: view.rounds.current,
             isRanked: written != nil && coordination.ranking.isRanked)
+        receipt.answers = responders
         if let counted, coordination.plan.options.localAsker != nil {
             receipt.zone = view.receiptZone(of: coordination.plan, met: counted)
         }
         return receipt
-    }
-
-    @inline(__always)
-    private func measure(_ failure: Failure?, of operation: Operation, after duration: TimeSpan) {
-        if let failure {
-            counters.failures[failure.code, default: 0] += 1
-            if failure.outcome == .unknown { counters.unknown += 1 }
-            guard failure.code == .timeout else { return }
-        } else {
-            latencies.record(duration, of: operation)
-        }
-        foreground.record(duration, isWrite: operation.isWrite)
     }
 
     func count(_ operation: Operation, by step: Int = 1) {
@@ -282,7 +326,7 @@ final class RequestTable: NodePart {
         if coordination.request.options.isAdmitted || coordination.isAnswered || coordination.isInDoubt { return nil }
         switch coordination.target {
         // An owner has promised its listener that later requests for the key come after this write.
-        case .listener where coordination.isWrite && coordination.plan.owners.contains(me): return nil
+        case .listener where coordination.isWrite && coordination.plan.ownPlace != nil: return nil
         case .listener: return UInt32(clamping: share)
         // A write of a native client keeps its id, under which the owner would repeat the deferral.
         case .connection: return coordination.isWrite ? nil : UInt32(clamping: share)
@@ -303,7 +347,7 @@ final class RequestTable: NodePart {
                     timeLeft: coordination.deadline - now.monotonic)))
         // It is counted when it comes again.
         count(coordination.request.operation, by: -1)
-        keyQueues.release(coordination.key, &coordination.turn)
+        keyQueues.release(&coordination.turn)
         end(coordination)
         return true
     }
@@ -334,6 +378,6 @@ extension ClusterView {
         }
         return RequestPlan(
             group: group, owners: owners, underWay: underWay, fallbacks: fallbacks, options: options,
-            epoch: layout.epoch)
+            epoch: layout.epoch, ownPlace: owners.firstIndex(of: node.me))
     }
 }

@@ -9,39 +9,30 @@ import NIOCore
 
 extension NodeMachine {
     /// A request for the key with these bytes is about to come. O(bytes).
-    public func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {
-        guard let type = view.layout.typeIndex(ofKey: key) else { return }
-        let group = Group(partition: view.layout.partition(ofKey: key), n: UInt8(view.layout.bucketTypes[type].n))
-        if view.owns(group) { replica.store.expect(key, in: group, isWrite: isWrite) }
+    @discardableResult
+    public func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) -> KeyPlace? {
+        guard let place = view.layout.place(ofKey: key) else { return nil }
+        if view.owns(place.group) { replica.store.expect(key, in: place.group, isWrite: isWrite) }
+        return place
     }
 
-    /// This input is about to come. O(its keys).
-    public func expect(_ input: borrowing Input) {
+    /// This input is about to come. O(its keys). A batch needs no announcement: its rows are prefetched as they are handled.
+    /// - Returns: where a client's request goes, for `handle`.
+    @discardableResult
+    public func expect(_ input: borrowing Input) -> KeyPlace? {
         switch input {
+        case .client(_, let request): return expect(request)
+        case .connection(.request(let request), _): return expect(request.request)
         case .peer(.store(let store), _): expect(store.key, in: store.group, isWrite: true)
-        case .peer(.fetchBatch(let batch), _):
-            for place in batch.fetches.indices {
-                expect(batch.fetches[place].key, in: batch.fetches[place].group, isWrite: false)
-            }
-        case .peer(.contextQuery(let query), _):
-            for asked in query.keys {
-                expect(asked.key, in: view.group(of: asked.key, in: asked.partition), isWrite: false)
-            }
         case .peer(.ordering(let ordering), _): for item in ordering.items { expect(item) }
         case .peer(.request(let request), _): expect(request.request)
-        case .connection(.request(let request), _): expect(request.request)
         default: break
         }
+        return nil
     }
 
     /// Asks for the memory of all that is expected, and forgets it.
     public func prefetch() { replica.store.prefetch() }
-
-    /// The same for the next few stores of a batch, which has too many for the caches.
-    func prefetch(_ stores: ArraySlice<Store>) {
-        for place in stores.indices { expect(stores[place].key, in: stores[place].group, isWrite: true) }
-        prefetch()
-    }
 
     private func expect(_ item: Ordering.Item) {
         switch item.step {
@@ -56,7 +47,8 @@ extension NodeMachine {
     }
 
     @inline(__always)
-    private func expect(_ request: ClientRequest) {
+    @discardableResult
+    private func expect(_ request: ClientRequest) -> KeyPlace? {
         request.key.bytes.withUnsafeReadableBytes { expect($0, isWrite: request.operation.isWrite) }
     }
 

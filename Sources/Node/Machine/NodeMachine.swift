@@ -55,7 +55,8 @@ public final class NodeMachine {
     }
 
     /// Takes one input, and appends what the node wants done.
-    public func handle(_ input: Input, at now: Now, into effects: inout Effects) {
+    /// - Parameter place: what `expect` has returned for the input.
+    public func handle(_ input: Input, resolved place: KeyPlace? = nil, at now: Now, into effects: inout Effects) {
         let now = control.bounded(now)
         if coordinator.hasUnsentWrites, !input.isRequest { coordinator.handle(.sendWrites, now, &effects) }
         switch input {
@@ -63,9 +64,9 @@ public final class NodeMachine {
             tell(feed: .poll(request, .listener(token), timeLeft: nil), now, &effects)
         case .connection(.request(let poll), let connection) where poll.request.isPoll:
             tell(feed: .poll(poll.request, .connection(connection, poll.id), timeLeft: poll.timeLeft), now, &effects)
-        case .client(let token, let request): tell(coordinator: .request(token, request), now, &effects)
+        case .client(let token, let request): tell(coordinator: .request(token, request, at: place), now, &effects)
         case .connection(.request(let request), let connection):
-            tell(coordinator: .clientRequest(request, from: connection), now, &effects)
+            tell(coordinator: .clientRequest(request, from: connection, at: place), now, &effects)
         case .connection(let message, let connection):
             tell(control: .clientMessage(message, from: connection), now, &effects)
         case .peer(let message, let member): receive(message, from: member, now, &effects)
@@ -179,15 +180,12 @@ public final class NodeMachine {
         case .store(let store): tell(replica: isAdmitted ? .store(store, from: member) : .held(store), now, &effects)
         case .storeBatch(let batch):
             if isAdmitted { counters.storeBatches += 1 }
-            for place in batch.stores.indices {
-                if place.isMultiple(of: Prefetch.keysAtOnce) {
-                    prefetch(batch.stores[place...].prefix(Prefetch.keysAtOnce))
-                }
+            replica.store.visit(batch.rows, isWrite: true) { row in
                 if isAdmitted {
-                    replica.receive(batch.stores[place], from: member, now, &effects)
+                    replica.receive(batch[row], from: member, now, &effects)
                     routeReplicaEvents(now, &effects)
                 } else {
-                    tell(replica: .held(batch.stores[place]), now, &effects)
+                    tell(replica: .held(batch[row]), now, &effects)
                 }
             }
         case _ where !isAdmitted: break
@@ -195,8 +193,8 @@ public final class NodeMachine {
             tell(replica: .fetch(fetch, from: member, lateness: coordinator.lateness(at: now.monotonic)), now, &effects)
         case .fetchBatch(let batch):
             let lateness = coordinator.lateness(at: now.monotonic)
-            for place in batch.fetches.indices {
-                replica.receive(batch.fetches[place], from: member, lateness: lateness, &effects)
+            replica.store.visit(batch.rows, isWrite: false) { row in
+                replica.receive(batch[row], from: member, lateness: lateness, &effects)
                 routeReplicaEvents(now, &effects)
             }
         case .contextQuery(let query) where query.exchange != 0:

@@ -153,10 +153,16 @@ package final class AcceptorRecords: NodePart {
 
     /// O(1) unless the group has an unapplied batch.
     /// - Parameter floor: with `forBatch`, the write that is waited for.
-    package func verdict(onReading key: ObjectKey, in group: Group, _ wait: Fetch.Wait, floor: VersionVector? = nil)
+    @inline(__always)
+    package func verdict(
+        onReading key: ObjectKey, in group: Group, _ wait: Fetch.Wait, floor: @autoclosure () -> VersionVector? = nil
+    ) -> ReadVerdict {
+        wait == .none || unapplied.isEmpty && lost.isEmpty ? .proceed : unsettledVerdict(key, group, wait, floor())
+    }
+
+    private func unsettledVerdict(_ key: ObjectKey, _ group: Group, _ wait: Fetch.Wait, _ floor: VersionVector?)
         -> ReadVerdict
     {
-        guard wait != .none, !unapplied.isEmpty || !lost.isEmpty else { return .proceed }
         if wait == .forAnyBatch, lost.contains(group) { return .refuse }
         // A repair gets nothing from a lost record, and the batch may need that repair to be applied.
         if wait == .forBatch, store.lost.contains(key) { return .proceed }

@@ -160,14 +160,24 @@ package final class Merger: NodePart {
             answers.refuseOld(incoming, member, &effects)
             return incoming.exchange == 0 ? .notStored : .handled
         }
-        if case .corrupt = local {
+        switch local {
+        case .object(let own):
+            return outcome(of: incoming, over: own, also: dots, isScanned: isScanned, member, now, &effects)
+        case .absent, .pending:
+            return outcome(of: incoming, over: CausalObject(), also: dots, isScanned: isScanned, member, now, &effects)
+        case .corrupt:
             // With this object alone the replica would answer for writes that it has acknowledged and no longer holds.
             answers.refuse(incoming, .corrupt, member, &effects)
             return .recordIsLost
         }
+    }
+
+    private func outcome(
+        of incoming: Store, over own: CausalObject, also dots: [Dot], isScanned: Bool, _ member: MemberNumber,
+        _ now: Now, _ effects: inout Effects
+    ) -> MergeOutcome {
         if let digest = incoming.digest {
-            return take(
-                EarlyEvents.Event(store: incoming, member: member), made: digest, over: local.known, now, &effects)
+            return take(EarlyEvents.Event(store: incoming, member: member), made: digest, over: own, now, &effects)
         }
         var object: CausalObject
         do throws(ObjectCodecError) {
@@ -176,7 +186,6 @@ package final class Merger: NodePart {
             answers.refuseFaulty(incoming, member, "its object cannot be read: \(error)", &effects)
             return .handled
         }
-        let own = local.known
         if incoming.isFromOldCopy {
             // Only a replica that knows all deletes of the group can check a hint from an old copy.
             guard isScanned || state.service == .serving && !state.isIncomplete(incoming.group.partition) else {
@@ -331,7 +340,7 @@ package final class Merger: NodePart {
         var candidates = incoming.event.map { $0.count == 1 ? store.clocks.list(of: $0.dot) : $0.run.dots } ?? []
         if candidates.isEmpty { candidates = dots } else if !dots.isEmpty { candidates += dots }
         // Rule 6.
-        if !omits(.provenEvents), !candidates.allSatisfy(merged.holdsOrCovers) {
+        if !omits(.provenEvents), !candidates.allSatisfy({ merged.holdsOrCovers($0) }) {
             candidates.removeAll { !merged.holdsOrCovers($0) }
         }
         if omits(.namedEvents) {

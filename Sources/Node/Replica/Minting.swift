@@ -115,8 +115,7 @@ package final class Minting: NodePart {
     private let writeLimits: WriteLimits
     /// How many clients' writes were minted here as an owner.
     package private(set) var ownWrites: UInt64 = 0
-    /// The bytes of the last write have mostly left by the next one.
-    private var lastEncoded = ReusedBuffer()
+    private var arena = Arena()
 
     init(
         _ view: ClusterView, _ events: EventQueue<ReplicaEvent>, _ store: LocalStore, _ disk: DiskHealth,
@@ -255,22 +254,22 @@ package final class Minting: NodePart {
     private func commit(_ draft: Draft, over local: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey)
         throws(StorageFailure) -> AppliedWrite
     {
-        let object = draft.object
-        try retirement.record(replacing: local, by: object, key, group)
+        try retirement.record(replacing: local, by: draft.object, key, group)
         let event = event(of: draft, minted: store.minter.mint(draft.run.count, in: group), over: local)
         var fresh = event.count == 1 || omits(.wholeRuns) ? store.clocks.list(of: event.dot) : event.run.dots
         // All that a delete covers must be everywhere before its tombstone goes, also what only its client had seen.
-        if object.isTombstone || draft.leavesRank {
-            fresh = store.clocks.unhandled(fresh, andNamedBy: object, in: group)
+        if draft.object.isTombstone || draft.leavesRank {
+            fresh = store.clocks.unhandled(fresh, andNamedBy: draft.object, in: group)
         }
-        store.reportLeavings(of: object, rule, group, key)
+        store.reportLeavings(of: draft.object, rule, group, key)
         guard let alone = draft.event else {
-            let encoded = object.encoded(in: &lastEncoded)
-            try store.apply(object, over: local, encoded: encoded, fresh, group, key, rule)
-            return AppliedWrite(object, event, encoded: encoded)
+            let encoded = draft.object.encoded(in: &arena)
+            try store.apply(draft.object, over: local, encoded: encoded, fresh, group, key, rule)
+            return AppliedWrite(draft.object, event, encoded: encoded)
         }
-        try store.apply(object, over: local, by: alone, fresh, group, key, rule)
-        return AppliedWrite(object, event, encoded: alone.encoded(), digest: store.digest(of: object, group, key))
+        try store.apply(draft.object, over: local, by: alone, fresh, group, key, rule)
+        return AppliedWrite(
+            draft.object, event, encoded: alone.encoded(), digest: store.digest(of: draft.object, group, key))
     }
 
     // MARK: Operations

@@ -64,6 +64,15 @@ package final class Reader: NodePart {
             let cost = store.cost(group, key, isWhole: fetch.abridgement == nil)
             if cost > allowance { return refuse(fetch, needing: cost, member, &effects) }
         }
+        if let digest = fetch.digest, digest == store.engine.cachedDigest(group, key.bytes) {
+            return answer(fetch, .same, member, &effects)
+        }
+        answerFromStore(fetch, member, &effects)
+    }
+
+    @inline(never)
+    private func answerFromStore(_ fetch: Fetch, _ member: MemberNumber, _ effects: inout Effects) {
+        let (group, key) = (fetch.group, fetch.key)
         if let part = fetch.abridgement?.projection?.part, store.hasSoundPages(group, key) {
             return answer(fetch, from: store.engine.excerpt(part.hashes, group, key.bytes), member, &effects)
         }
@@ -118,23 +127,30 @@ package final class Reader: NodePart {
     func answer(_ fetch: Fetch, _ status: FetchReply.Status, _ member: MemberNumber, _ effects: inout Effects) {
         if case .same = status { counters.digestHits += 1 }
         let (epoch, round) = (layout.epoch, view.rounds.current)
-        let (handled, hasLosses) = (
-            store.clocks.handled(of: fetch.floor, in: fetch.group), store.clocks.hasLosses(in: fetch.group)
-        )
-        if status.content == nil {
-            for place in max(0, open.count - 8) ..< open.count
-            where open[place].member == member && open[place].reply.others.count < Self.mostInReply
-                && open[place].reply.epoch == epoch && open[place].reply.round == round
-                && open[place].reply.hasLosses == hasLosses && open[place].reply.status == status
-                && open[place].reply.handled == handled
-            {
-                return open[place].reply.others.append(fetch.exchange)
-            }
+        let hasLosses = store.clocks.hasLosses(in: fetch.group)
+        let handled = fetch.hasDetails ? store.clocks.handled(of: fetch.floor, in: fetch.group) : VersionVector()
+        for place in max(0, open.count - 8) ..< open.count
+        where open[place].member == member && open[place].reply.others.count < Self.mostInReply
+            && open[place].reply.epoch == epoch && open[place].reply.round == round
+            && open[place].reply.hasLosses == hasLosses && open[place].reply.status.isBare(as: status)
+            && (handled.isEmpty ? open[place].reply.handled.isEmpty : open[place].reply.handled == handled)
+        {
+            if open[place].reply.others.isEmpty { open[place].reply.others.reserveCapacity(Prefetch.keysAtOnce) }
+            return open[place].reply.others.append(fetch.exchange)
         }
+        reply(to: fetch, status, handled: handled, member, &effects)
+    }
+
+    @inline(never)
+    private func reply(
+        to fetch: Fetch, _ status: FetchReply.Status, handled: VersionVector, _ member: MemberNumber,
+        _ effects: inout Effects
+    ) {
         var reply = FetchReply(
-            exchange: fetch.exchange, epoch: epoch, round: round, status: projected(status, for: fetch),
+            exchange: fetch.exchange, epoch: layout.epoch, round: view.rounds.current,
+            status: projected(status, for: fetch),
             handled: handled)
-        reply.hasLosses = hasLosses
+        reply.hasLosses = store.clocks.hasLosses(in: fetch.group)
         guard let bytes = reply.status.content?.readableBytes else { return open.append((member, reply)) }
         if let allowance = fetch.allowance, bytes > allowance { return refuse(fetch, needing: bytes, member, &effects) }
         effects.append(.send(.fetchReply(reply), to: member))
@@ -175,29 +191,27 @@ package final class Reader: NodePart {
 
     /// Another owner is about to mint writes of these keys.
     func receive(_ query: ContextQuery, from member: MemberNumber, _ effects: inout Effects) {
-        var room = Self.mostContextEntries
-        let answers = query.keys.map { asked in
-            let context = room > 0 ? context(of: asked, epoch: query.epoch) : nil
+        var (room, answers) = (Self.mostContextEntries, [ContextReply.Answer]())
+        answers.reserveCapacity(query.rows.count)
+        store.visit(query.rows, isWrite: false) { row in
+            let context = room > 0 ? context(of: query.rows.key(of: row), in: row.group, epoch: query.epoch) : nil
             room -= context?.count ?? 0
-            return ContextReply.Answer(request: asked.request, context: context)
+            answers.append(ContextReply.Answer(request: row.exchange, context: context))
         }
-        effects.append(
-            .send(
-                .contextReply(ContextReply(epoch: layout.epoch, answers: answers)), to: member))
+        effects.append(.send(.contextReply(ContextReply(epoch: layout.epoch, answers: answers)), to: member))
     }
 
     /// Nil if this replica is not to be read, an ordered command may have written more, or the record is not in memory.
-    private func context(of asked: ContextQuery.Key, epoch: Epoch) -> VersionVector? {
-        let group = view.group(of: asked.key, in: asked.partition)
-        guard objection(to: group, asked.key, epoch: epoch) == nil,
-            acceptors.verdict(onReading: asked.key, in: group, .forAnyBatch) == .proceed
+    private func context(of key: ObjectKey, in group: Group, epoch: Epoch) -> VersionVector? {
+        guard objection(to: group, key, epoch: epoch) == nil,
+            acceptors.verdict(onReading: key, in: group, .forAnyBatch) == .proceed
         else { return nil }
-        if store.hasSoundPages(group, asked.key) {
-            if let known = store.knownObject(group, asked.key) { return known.context }
-            guard case .found(let head) = store.engine.engine.get(group, asked.key.bytes) else { return nil }
+        if store.hasSoundPages(group, key) {
+            if let known = store.knownObject(group, key) { return known.context }
+            guard case .found(let head) = store.engine.engine.get(group, key.bytes) else { return nil }
             return StoredHead(decoding: head)?.context
         }
-        return switch store.engine.find(group, asked.key.bytes, pagedBy: { nil }) {
+        return switch store.engine.find(group, key.bytes, pagedBy: { nil }) {
         case .known(let object, _): object.context
         case .read(.absent): VersionVector()
         case .read(.found(let bytes)): try? CausalObject.context(ofEncoded: bytes)
@@ -234,9 +248,14 @@ package final class Reader: NodePart {
     }
 }
 
-extension ClusterView {
-    /// The group of a key whose partition a message names.
-    package func group(of key: ObjectKey, in partition: PartitionIndex) -> Group {
-        Group(partition: partition, n: UInt8(layout.replicaCount(of: key) ?? 1))
+extension FetchReply.Status {
+    /// Whether both are the same, and without content.
+    @inline(__always)
+    fileprivate func isBare(as other: Self) -> Bool {
+        switch (self, other) {
+        case (.same, .same), (.absent, .absent): true
+        case (.refused(let code), .refused(let other)): code == other
+        default: false
+        }
     }
 }

@@ -71,7 +71,7 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
         let ticket = nextTicket
         places.append(Place(state: state, bytes: bytes))
         keys.begin(reach, ticket)
-        hold.addRequests(bytes)
+        if bytes != 0 { hold.addRequests(bytes) }
         return ticket
     }
 
@@ -101,6 +101,18 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
         return hold.addResults(bytes)
     }
 
+    /// Ends the first request, whose answer the caller writes at once. False, and nothing done, if an earlier request is in progress.
+    @inlinable public mutating func pass(_ ticket: Ticket, bytes: Int) -> Bool {
+        guard ticket == first else { return false }
+        let place = places.removeFirst()
+        if place.bytes != 0 { hold.addRequests(-place.bytes) }
+        if place.releasedKey != nil { releasedKeys -= 1 }
+        keys.end(ticket)
+        first += 1
+        taken = (taken.count + 1, taken.bytes + bytes)
+        return true
+    }
+
     /// The next answer whose turn it is.
     @inlinable public mutating func next() -> (Answer, State)? {
         guard isReady else { return nil }
@@ -112,7 +124,10 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
         return (answer, place.state)
     }
 
-    /// Fits the window to the answers that were taken since the last call; there must be some.
+    /// Whether answers were taken since the window was last resized.
+    @inlinable public var hasTaken: Bool { taken.count > 0 }
+
+    /// Fits the window to those answers; there must be some.
     /// - Parameter extraBytes: memory that they took beyond their length.
     @inlinable public mutating func resizeWindow(extraBytes: Int = 0) {
         window.sent(taken.count, bytes: taken.bytes + extraBytes)

@@ -99,7 +99,9 @@ public struct KeyMark: Hashable, Sendable {
     @discardableResult
     @usableFromInline mutating func release(_ ticket: Ticket) -> KeyMark? {
         var last: KeyMark?
-        var place = (0 ..< holds.count).partitionPoint { holds[$0].ticket < ticket }
+        var place =
+            holds.isEmpty || holds[0].ticket >= ticket
+            ? 0 : (0 ..< holds.count).partitionPoint { holds[$0].ticket < ticket }
         while place < holds.count, holds[place].ticket == ticket {
             if holds[place].isWrite, !holds[place].isReleased { heldWrites -= 1 }
             holds[place].isReleased = true

@@ -25,12 +25,11 @@ public protocol NodeGateway: AnyObject, Sendable {
     /// - Returns: whether it is known to be a write that this node has made itself, so that every later plain request comes after
     ///   it. An ordered command does not, and is itself never such a write.
     @discardableResult
-    func perform(
-        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
-    ) -> Bool
+    func perform(_ request: consuming ClientRequest, from client: ClientFlow?, _ done: consuming ReplyHandler) -> Bool
 
-    /// Advice: a request for the key with these bytes is likely to come soon. It changes no answer.
-    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool)
+    /// Advice: a write of the key with these bytes is likely to come soon. It changes no answer. Reads need none, because the node
+    /// gathers those itself.
+    func expect(write key: UnsafeRawBufferPointer)
 
     /// Advice: the expected requests come next.
     func prefetch()
@@ -58,7 +57,12 @@ public protocol NodeGateway: AnyObject, Sendable {
 extension NodeGateway {
     public var limits: Limits { info.limits }
 
-    public func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {}
+    @discardableResult
+    public func perform(
+        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) -> Bool { perform(request, from: client, .closure(done)) }
+
+    public func expect(write key: UnsafeRawBufferPointer) {}
     public func prefetch() {}
 }
 

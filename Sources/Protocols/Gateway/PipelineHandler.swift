@@ -29,6 +29,9 @@ public protocol PipelineHandler: AnyObject {
     /// Drops all that was received and has not begun.
     func discardInput()
 
+    /// So many bytes of answers leave, before any encryption.
+    func willSend(bytes: Int)
+
     /// The client has stopped or resumed taking its answers.
     func writabilityChanged()
 
@@ -45,6 +48,7 @@ extension PipelineHandler {
     public func inputEnded() {}
     public func connectionEnded() {}
     public func readAhead() {}
+    public func willSend(bytes: Int) {}
     public func writabilityChanged() {}
 }
 

@@ -244,6 +244,9 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         return isOpen
     }
 
+    /// Whether so many bytes may be written to `output` outside of a turn. They leave with the next one.
+    public func takesAtOnce(_ bytes: Int) -> Bool { !isInTurn && output.readableBytes + bytes <= Self.keptCapacity }
+
     /// To be called after writing to `output`.
     @inlinable public func flushIfLong() {
         if output.readableBytes >= Self.pieceBytes { flush() }
@@ -258,6 +261,7 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         var bytes = ByteBuffer()
         swap(&bytes, &output)
         hold.willWrite(long ?? bytes)
+        handler?.willSend(bytes: bytes.readableBytes + (long?.readableBytes ?? 0))
         if bytes.readableBytes > 0 { context.write(wrapOutboundOut(bytes), promise: nil) }
         if let long { context.write(wrapOutboundOut(long), promise: nil) }
         context.flush()

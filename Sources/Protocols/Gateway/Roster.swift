@@ -11,6 +11,7 @@ public final class Roster: @unchecked Sendable {
     /// Where those wait that have had the event loop for long enough.
     let resting: YieldQueue
     public let eventLoop: any EventLoop
+
     private var due: [PipelinedSession] = []
     /// How many keys the node expects, and has not looked for.
     private var expected = 0
@@ -27,9 +28,9 @@ public final class Roster: @unchecked Sendable {
         if due.count == 1 { eventLoop.execute { self.serve() } }
     }
 
-    /// Notes the key of a request that was read.
-    public func expect(_ key: borrowing ObjectKey, isWrite: Bool) {
-        key.bytes.withUnsafeReadableBytes { node.expect($0, isWrite: isWrite) }
+    /// Notes the key of a write that was read.
+    public func expect(write key: borrowing ObjectKey) {
+        key.bytes.withUnsafeReadableBytes { node.expect(write: $0) }
         expected += 1
     }
 

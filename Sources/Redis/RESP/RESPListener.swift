@@ -139,7 +139,7 @@ public struct RESPListener: Sendable {
         let id = statistics.accepted.add(1, ordering: .relaxed).newValue
         let gateway = ClientGateway(
             roster.node, for: try control.accept(channel, speaking: "resp"), on: roster.eventLoop)
-        try channel.pipeline.syncOperations.addHandler(SentBytesCounter(statistics.usage))
+
         let client = RESPClient(
             node: gateway, statistics: statistics, loop: state, id: id, timeout: settings.requestTimeout)
         client.isClusterClient = isClusterClient

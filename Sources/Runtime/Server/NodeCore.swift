@@ -5,10 +5,11 @@
 // one of nothing but writes may be ended later (`CommitDelay`). Nothing here decides what is done, only when.
 
 import CCoterieSystem
+import CoterieGateway
 import CoterieHTTP
 import CoterieMembership
-import CoteriePrimitives
 import CoterieNodeMachine
+import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
 import CoterieTransport
@@ -22,10 +23,15 @@ import Tracing
 /// A machine on its event loop. Everything but `layout` and `clock` is called there.
 final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private struct Asker {
-        let done: @Sendable (ClientReply) -> Void
+        let done: ReplyHandler
         let client: ClientFlow?
         /// Nil for the node's own questions.
         let speaking: ClientProtocol?
+    }
+
+    private struct Arrival {
+        let input: Input
+        let place: KeyPlace?
     }
 
     let eventLoop: any EventLoop
@@ -42,16 +48,17 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// Others only ask it questions.
     let machine: NodeMachine
     private var effects = Effects()
-    /// Messages that wait, at most until the tick's end, so that the machine learns of several before it handles the first. Every other
+    /// Messages and reads that wait, at most until the tick's end, so that the machine learns of several before it handles the first. Every other
     /// input comes behind them.
-    private var arrived = UniqueDeque<Input>()
+    private var arrived = UniqueDeque<Arrival>()
     /// What effects have led to at once: the machine takes it when it is done with what it handles.
     private var following: [Input] = []
     private var isHandling = false
     /// When the first and the last input of this tick were handled.
     private var tick: (began: Instant, last: Instant)?
-    /// The time of the last input, if that was an accepted write. Eight in a row share one look at the clock.
+    /// The time of the last input, if that was an accepted write or a request of a burst. Eight in a row share one look at the clock.
     private var keptTime: Now?
+    private var requestsHandled = 0
     private var commit: CommitDelay
     private var commitTimer: Scheduled<Void>?
     /// What was to be sent while writes were gathered, in its order.
@@ -140,29 +147,27 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     @discardableResult
     func ask(
         _ request: consuming ClientRequest, from client: ClientFlow?, speaking: ClientProtocol?,
-        in context: ServiceContext? = nil,
-        _ done: @escaping @Sendable (ClientReply) -> Void
+        in context: ServiceContext? = nil, _ done: consuming ReplyHandler
     ) -> Bool {
-        endLongTick()
-        if !arrived.isEmpty { handleArrived() }
-        let accepted = machine.acceptedWrites
         if let spans {
             let span = spans.begin(request, in: context)
-            let whenAnswered: @Sendable (ClientReply) -> Void = { reply in
+            done = .closure { [done = consume done] reply in
                 spans.end(span, reply)
                 done(reply)
             }
-            feed(.client(token(whenAnswered, of: client, speaking), request))
-        } else {
-            feed(.client(token(done, of: client, speaking), request))
         }
-        network.touch()
+        let token = ReplyToken(rawValue: waiting.insert(Asker(done: done, client: client, speaking: speaking)))
+        defer { network.touch() }
+        guard request.operation.isWrite else {
+            arrive(.client(token, request))
+            return false
+        }
+        endLongTick()
+        if !arrived.isEmpty { handleArrived() }
+        let accepted = machine.acceptedWrites
+        enter(.client(token, request))
         return machine.acceptedWrites != accepted
     }
-
-    /// Advice, see `NodeMachine.expect`.
-    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { machine.expect(key, isWrite: isWrite) }
-    func prefetch() { machine.prefetch() }
 
     func setProperties(_ change: PropertiesChange, _ done: @escaping @Sendable (ClientReply) -> Void) {
         feed(.setProperties(token(done), change))
@@ -265,11 +270,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var latencies: Latencies { machine.latencies }
     var messageTimes: MessageTimes { machine.messageTimes }
 
-    private func token(
-        _ done: @escaping @Sendable (ClientReply) -> Void, of client: ClientFlow? = nil,
-        _ speaking: ClientProtocol? = nil
-    ) -> ReplyToken {
-        ReplyToken(rawValue: waiting.insert(Asker(done: done, client: client, speaking: speaking)))
+    private func token(_ done: @escaping @Sendable (ClientReply) -> Void) -> ReplyToken {
+        ReplyToken(rawValue: waiting.insert(Asker(done: .closure(done), client: nil, speaking: nil)))
     }
 
     // MARK: Large requests
@@ -424,6 +426,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         if commitTimer != nil { setCommitTimer(instant + .microseconds(50)) }
     }
 
+    @inline(__always)
     private func noteForCommit(_ input: borrowing Input, isAccepted: Bool, at now: Instant) {
         switch input {
         case .client, .connection(.request, _):
@@ -452,8 +455,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     private func arrive(_ input: consuming Input) {
-        machine.expect(input)
-        arrived.append(input)
+        let place = machine.expect(input)
+        arrived.append(Arrival(input: input, place: place))
         guard arrived.count == Prefetch.keysAtOnce else { return }
         handleArrived()
         endLongTick()
@@ -469,7 +472,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func handleArrived() {
         machine.prefetch()
-        while let input = arrived.popFirst() { enter(input) }
+        while let next = arrived.popFirst() { enter(next.input, next.place) }
     }
 
     private func feed(_ input: Input) {
@@ -477,10 +480,10 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         enter(input)
     }
 
-    private func enter(_ input: Input) {
+    private func enter(_ input: Input, _ place: KeyPlace? = nil) {
         precondition(!isHandling, "the machine is entered once at a time")
         isHandling = true
-        handle(input)
+        handle(input, place)
         while !following.isEmpty {
             let inputs = following
             following = []
@@ -489,13 +492,18 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         isHandling = false
     }
 
-    private func handle(_ input: Input) {
-        let now = keptTime.take().flatMap { input.isRequest ? $0 : nil } ?? now
+    private func handle(_ input: Input, _ place: KeyPlace? = nil) {
+        let isRequest = input.isRequest
+        let now = keptTime.take().flatMap { isRequest ? $0 : nil } ?? now
         let accepted = machine.acceptedWrites
-        machine.handle(input, at: now, into: &effects)
-        noteForCommit(input, isAccepted: machine.acceptedWrites != accepted, at: now.monotonic)
+        machine.handle(input, resolved: place, at: now, into: &effects)
+        let isAccepted = machine.acceptedWrites != accepted
+        noteForCommit(input, isAccepted: isAccepted, at: now.monotonic)
         tick = (tick?.began ?? now.monotonic, now.monotonic)
-        keptTime = machine.acceptedWrites != accepted && !machine.acceptedWrites.isMultiple(of: 8) ? now : nil
+        if isAccepted || isRequest && !arrived.isEmpty {
+            requestsHandled &+= 1
+            if !requestsHandled.isMultiple(of: 8) { keptTime = now }
+        }
         while let effect = effects.next() { perform(effect) }
     }
 

@@ -1,6 +1,7 @@
 // What is on its way to somebody on the same event loop: the machine's answers, above all. They are handed over outside of it, all of
 // a tick at once, since whoever takes one may ask again.
 
+import CoterieGateway
 import CoterieTransport
 import CoterieWire
 import DequeModule
@@ -13,7 +14,7 @@ protocol Parcel: Sendable {
 
 /// An answer of the machine, with whoever asked.
 enum Answer: Parcel {
-    case reply(ClientReply, to: @Sendable (ClientReply) -> Void)
+    case reply(ClientReply, to: ReplyHandler)
     case listed(ListedPage.Status, to: @Sendable (ListedPage.Status) -> Void)
 
     consuming func deliver() {

@@ -45,7 +45,7 @@ struct WiredNode {
         network = Network(
             eventLoop: eventLoop, local: local, layout: layout, limits: settings.limits,
             settings: transport, logger: logger)
-        network.clusterID = { [weak machine] in machine?.clusterID ?? 0 }
+        network.clusterID = { [machine] in machine.clusterID }
         core = NodeCore(
             eventLoop: eventLoop, member: member, machine: machine, network: network, lanes: lanes,
             limits: settings.limits, seeds: settings.joining?.seeds ?? [],

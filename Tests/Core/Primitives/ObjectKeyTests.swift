@@ -5,6 +5,16 @@ import NIOCore
 import Testing
 
 @Suite struct ObjectKeyTests {
+    @Test func aKeyHasNoOtherName() {
+        let names: [[UInt8]] = [[], [1], [1, 2], [1, 3], [0], [0, 0xff], [1, 2, 0, 1]]
+        let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "t"), bucket: ByteBuffer(string: "b"))
+        for own in names {
+            let key = ObjectKey(in: bucket, key: ByteBuffer(bytes: own))
+            let found = names.filter { key.hasKey(ByteBuffer(bytes: $0), behind: bucket.readableBytes) }
+            #expect(found == (own.contains(0) ? [] : [own]))
+        }
+    }
+
     /// Components over a tiny alphabet that has all the bytes with a meaning of their own.
     static let components: [[UInt8]] = {
         let alphabet: [UInt8] = [0x00, 0x01, 0x61, 0xff]

@@ -23,7 +23,7 @@ import Testing
         for step in 0 ..< 600 {
             let (key, value, note) = (some(10), some(110), some(20))
             let batch = Batch([Change(group: group(1), key: key, action: .put(value), note: note)])
-            let single = refusal { try engines[0].put(value, note: note, group(1), key) }
+            let single = refusal { try engines[0].put(value, note: note, digest: 0, group(1), key) }
             let batched = refusal { try engines[1].apply(batch) }
             try #require(single == batched && engines[0].get(group(1), key) == engines[1].get(group(1), key))
             if case .diskFull = single { wasFull = true }
@@ -38,5 +38,21 @@ import Testing
             try #require(areAlike, "step \(step): files of \(files.map { $0.compactMap { $0?.count } }) bytes")
         }
         #expect(wasFull && disks[0].operations.removals > 0)
+    }
+
+    @Test func itsDigestGoesWithItsRecord() throws {
+        let engine = try LogEngine.open(disk: SimulatedDisk(seed: 1), settings: LogEngine.Settings())
+        let (key, value) = (ByteBuffer(string: "k"), ByteBuffer(string: "v"))
+        func digest(becoming next: UInt64? = nil) -> UInt64? {
+            var found: UInt64?
+            key.withUnsafeReadableBytes { _ = engine.withCached(group(1), $0) { (found, $1) = ($1, next ?? $1) } }
+            return found
+        }
+        try engine.put(value, note: ByteBuffer(), digest: 7, group(1), key)
+        #expect([digest(becoming: 8), digest()] == [7, 8])
+        try engine.apply(Batch([Change(group: group(1), key: key, action: .put(value))]))
+        #expect(digest() == 0)
+        try engine.apply(Batch([Change(group: group(1), key: key, action: .remove)]))
+        #expect(digest() == nil)
     }
 }

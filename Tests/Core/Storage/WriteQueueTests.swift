@@ -21,7 +21,9 @@ import Testing
 
     private func filled() throws -> LogEngine {
         let engine = try open()
-        for (key, value) in values.enumerated() { try engine.put(value, note: ByteBuffer(), group(0), bytes("\(key)")) }
+        for (key, value) in values.enumerated() {
+            try engine.put(value, note: ByteBuffer(), digest: 0, group(0), bytes("\(key)"))
+        }
         _ = engine.barrier(.durable)
         return engine
     }

@@ -95,7 +95,7 @@ import Testing
         for number in 1 ... 10 as ClosedRange<UInt64> { try a.perform(.add(1), as: number, in: 0) }
         try fold(at: 0)
         let dates = a.object.keeping(a.object.siblings.filter(ReplicatedCounter.isBookkeeping))
-        #expect(ReplicatedCounter.shown(a.object) == a.object)
-        #expect(dates.siblings.count == 1 && ReplicatedCounter.shown(dates).isTombstone)
+        #expect(!ReplicatedCounter.isAllBookkeeping(a.object))
+        #expect(dates.siblings.count == 1 && ReplicatedCounter.isAllBookkeeping(dates))
     }
 }

@@ -112,13 +112,34 @@ struct HostileBytesTests {
                 try? Message.decode(kind: message.kind, body: whole.getSlice(at: 0, length: $0)!)
             }
         }
-        let (stores, fetches) = (Samples.storeBatch.stores, Samples.fetchBatch.fetches)
+        let (stores, fetches) = (Samples.storeBatch, Samples.fetchBatch)
+        let none = [Epoch(0), stores.epoch]
         #expect(
-            truncations(of: .storeBatch(Samples.storeBatch))
-                == (0 ... 2).map { .storeBatch(StoreBatch(stores: Array(stores.prefix($0)))) })
+            truncations(of: .storeBatch(stores)) == none.map { .storeBatch(StoreBatch(epoch: $0)) } + [
+                .storeBatch(stores)
+            ])
         #expect(
-            truncations(of: .fetchBatch(Samples.fetchBatch))
-                == (0 ... 2).map { .fetchBatch(FetchBatch(fetches: Array(fetches.prefix($0)))) })
+            truncations(of: .fetchBatch(fetches)) == none.map { .fetchBatch(FetchBatch(epoch: $0)) } + [
+                .fetchBatch(fetches)
+            ])
+    }
+
+    @Test func truncatedRowsAreWholeOrRefused() {
+        func truncations(of rows: KeyRows, _ kind: MessageKind) -> [Message] {
+            (0 ... rows.bytes.readableBytes).compactMap {
+                var body = ByteBuffer()
+                body.writeField(1, varint: Samples.storeBatch.epoch.rawValue)
+                body.writeField(2, bytes: rows.bytes.slice(0 ..< $0))
+                return try? Message.decode(kind: kind, body: body)
+            }
+        }
+        let (stores, fetches) = (Samples.storeBatch, Samples.fetchBatch)
+        #expect(
+            truncations(of: stores.rows, .storeBatch).dropFirst()
+                == (1 ... 2).map { .storeBatch(StoreBatch(stores: Array(stores.stores.prefix($0)))) }[...])
+        #expect(
+            truncations(of: fetches.rows, .fetchBatch).dropFirst()
+                == (1 ... 2).map { .fetchBatch(FetchBatch(fetches: Array(fetches.fetches.prefix($0)))) }[...])
     }
 
     @Test func aDamagedBatchNamesNoImpossibleEvent() {
@@ -147,20 +168,30 @@ struct HostileBytesTests {
             write(&body)
             #expect(throws: WireError(kind: kind, problem: problem)) { try Message.decode(kind: kind, body: body) }
         }
-        expect(.fetch, .malformedValue(field: 5)) { $0.writeField(5, bytes: ByteBuffer(string: "no key")) }
-        expect(.fetch, .valueOutOfRange(field: 3)) { $0.writePresent(3, varint: 65_536) }
-        expect(.fetch, .wrongWireType(field: 1)) { $0.writePresent(1, fixed64: 1) }
-        expect(.fetch, .missingField(4)) { $0.writeField(5, bytes: Samples.key.bytes) }
-        expect(.fetchBatch, .missingField(4)) { $0.writeField(1) { $0.writeField(5, bytes: Samples.key.bytes) } }
-        expect(.fetchBatch, .wrongWireType(field: 1)) { $0.writePresent(1, varint: 1) }
-        expect(.storeBatch, .wrongWireType(field: 1)) { $0.writePresent(1, varint: 1) }
-        expect(.store, .valueOutOfRange(field: 4)) { $0.writeField(8) { $0.writePresent(4, varint: 1 << 63) } }
-        expect(.store, .valueOutOfRange(field: 5)) {
-            $0.writeField(8) {
-                $0.writePresent(4, varint: 7)
-                $0.writePresent(5, varint: 7)
-            }
+        /// The only row of the message, with one byte changed.
+        func rows(_ rows: KeyRows, setting place: Int, to byte: UInt8) -> (inout ByteBuffer) -> Void {
+            var bytes = rows.bytes
+            bytes.setInteger(byte, at: place)
+            return { $0.writeField(2, bytes: bytes) }
         }
+        let fetch = FetchBatch(fetches: [Samples.fetchBatch.fetches[0]]).rows
+        let store = StoreBatch(stores: [Samples.storeBatch.stores[0]]).rows
+        let rest = 20 + Samples.key.bytes.readableBytes
+        expect(.fetch, .malformedValue(field: 2), rows(fetch, setting: rest - 1, to: 7))
+        expect(.fetch, .malformedValue(field: 2), rows(fetch, setting: 18, to: 0))
+        expect(.fetch, .valueOutOfRange(field: 2), rows(fetch, setting: 19, to: 3))
+        expect(.fetch, .truncated(field: 2), rows(fetch, setting: 4, to: 200))
+        expect(.fetch, .truncated(field: 2), rows(fetch, setting: 0, to: 0))
+        expect(.fetch, .truncated(field: 2), rows(fetch, setting: 19, to: 12))
+        expect(.fetch, .malformedValue(field: 2)) { $0.writeField(2, bytes: Samples.fetchBatch.rows.bytes) }
+        expect(.fetch, .wrongWireType(field: 1)) { $0.writePresent(1, fixed64: 1) }
+        expect(.fetch, .missingField(2)) { $0.writePresent(1, varint: 1) }
+        expect(.fetchBatch, .wrongWireType(field: 2)) { $0.writePresent(2, varint: 1) }
+        expect(.storeBatch, .wrongWireType(field: 2)) { $0.writePresent(2, varint: 1) }
+        // The counter's highest byte, the previous counter, and the count of dots.
+        expect(.store, .valueOutOfRange(field: 2), rows(store, setting: rest + 31, to: 0x80))
+        expect(.store, .valueOutOfRange(field: 2), rows(store, setting: rest + 32, to: 7))
+        expect(.store, .valueOutOfRange(field: 2), rows(store, setting: rest + 40, to: 0))
         expect(.hello, .missingField(3)) { $0.writeField(1, string: "c") }
         expect(.hello, .invalid("a string is not UTF-8")) { $0.writeField(1, bytes: ByteBuffer(bytes: [0xff])) }
         expect(.introduce, .missingField(2)) { _ in }

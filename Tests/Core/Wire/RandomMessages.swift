@@ -326,7 +326,7 @@ struct RandomMessages {
             return .fetchReply(reply)
         case .ordering: return .ordering(Ordering(epoch: epoch(), items: list { Ordering.Item($0.group(), $0.step()) }))
         case .contextQuery:
-            let keys = list { ContextQuery.Key(request: $0.number(), partition: $0.group().partition, key: $0.key()) }
+            let keys = list { ContextQuery.Key(request: $0.number(), group: $0.group(), key: $0.key()) }
             return .contextQuery(ContextQuery(epoch: epoch(), keys: keys))
         case .contextReply:
             let answers = list { ContextReply.Answer(request: $0.number(), context: $0.maybe { $0.vector() }) }
@@ -421,6 +421,7 @@ struct RandomMessages {
             floor: vector(), hints: flag(),
             timeLeft: span(), abridgement: abridgement())
         fetch.wait = generator.pick([.none, .forBatch, .forAnyBatch]) ?? .none
+        fetch.allowance = maybe { UInt32(truncatingIfNeeded: $0.number()) }
         return fetch
     }
 }

@@ -307,7 +307,7 @@ enum Samples {
             (
                 "context-query",
                 .contextQuery(
-                    ContextQuery(epoch: e, keys: [ContextQuery.Key(request: 300, partition: group.partition, key: key)])
+                    ContextQuery(epoch: e, keys: [ContextQuery.Key(request: 300, group: group, key: key)])
                 )
             ),
             (

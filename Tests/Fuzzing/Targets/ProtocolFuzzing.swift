@@ -110,7 +110,7 @@ private final class LoopNode: NodeGateway, @unchecked Sendable {
     var isClockAgreed: Bool { true }
 
     func perform(
-        _ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ request: ClientRequest, from client: ClientFlow?, _ done: ReplyHandler
     ) -> Bool {
         loop.execute { done(self.fake.performNow(request)) }
         return false

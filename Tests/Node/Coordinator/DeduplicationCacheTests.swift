@@ -1,14 +1,34 @@
 // The deduplication cache against a list of requests.
 
+import CoterieCausality
 import CoterieNodeTestSupport
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
+import NIOCore
 import Testing
 
 @testable import CoterieCoordinator
 
 @Suite struct DeduplicationCacheTests {
+    @Test func aRememberedObjectRetainsNoLargerBuffer() throws {
+        var object = CausalObject()
+        let dot = Dot(ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1)), 1)
+        object.write(
+            dot: dot, payload: ByteBuffer(repeating: 7, count: 16 << 10).slice(0 ..< 10), observed: VersionVector())
+        let receipt = Receipt(coordinator: MemberNumber(1), epoch: Epoch(1))
+        let reply = ClientReply(result: .stored(context: object.context, object: object), receipt: receipt)
+        var cache = DeduplicationCache(limit: 1, bytes: 1_000)
+        let id = RequestID(origin: 1, sequence: 1)
+        cache.begin(id, slot: 1)
+        cache.finish(id, with: reply)
+        guard case .answered(let kept)? = cache[id], case .stored(_, let copy?) = kept.result else {
+            Issue.record("the reply is not remembered")
+            return
+        }
+        #expect(kept == reply && copy.siblings[0].payload.storageCapacity < 100)
+    }
+
     /// Requests of three senders, of which some overtake others and some come again.
     @Test(arguments: [1, 7, 300], [false, true]) func theLatestAreRemembered(limit: Int, sendersGoOn: Bool) {
         var generator = SeededGenerator(seed: UInt64(limit))

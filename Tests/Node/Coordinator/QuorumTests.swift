@@ -48,8 +48,8 @@ import Testing
     private func expect(
         _ quorum: inout ReadQuorum, _ answer: Responder.Answer, role: Responder.Role, _ verdict: Verdict
     ) {
-        let found = quorum.add(answer, role: role)
-        #expect(found == verdict)
+        quorum.add(answer, role: role)
+        #expect(quorum.verdict == verdict)
     }
 
     @Test func fallbacksCountTowardsWAndNotTowardsPW() {
@@ -73,7 +73,8 @@ import Testing
                     var quorum = ReadQuorum(
                         asked: AskedQuorum(n: n, quorum: r, primary: pr), notfoundOK: true, basicQuorum: false)
                     for (index, answer) in answers.enumerated() {
-                        let verdict = quorum.add(answer, role: .primary)
+                        quorum.add(answer, role: .primary)
+                        let verdict = quorum.verdict
                         let met = answers[0 ... index].count { $0 != .failed }
                         let left = n - index - 1
                         let wanted = max(r, pr)

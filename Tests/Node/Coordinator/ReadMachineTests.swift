@@ -15,12 +15,13 @@ import Testing
     /// all the same, and an older object was taken to meet the session's floor.)
     @Test func whatALateAnswerHasHandledMeetsNoFloor() {
         let quorum = ReadQuorum(asked: AskedQuorum(n: 3, quorum: 1), notfoundOK: true, basicQuorum: false)
-        let machine = ReadMachine(owners: owners, quorum: quorum)
+        let machine = ReadMachine()
+        machine.begin(owners: owners, quorum: quorum)
         let floor = VersionVector([Dot(ReplicaID(member: owners[1], incarnation: Incarnation(nonce: 7)), 1)])
-        _ = machine.add(.failed(.insufficientReplicas), from: owners[1], rule: .siblings)
-        _ = machine.add(.absent, round: 1, handled: floor, from: owners[1], rule: .siblings)
+        machine.add(.failed(.insufficientReplicas), from: owners[1], rule: .siblings)
+        machine.note(handled: floor, by: owners[1])
         #expect(!machine.meets(floor))
-        _ = machine.add(.absent, round: 1, handled: floor, from: owners[2], rule: .siblings)
+        machine.note(handled: floor, by: owners[2])
         #expect(machine.meets(floor))
     }
 }

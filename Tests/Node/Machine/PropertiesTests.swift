@@ -32,4 +32,21 @@ import Testing
         set("", r: nil, token: 902)
         #expect(quorums() == [1, 2, 2])
     }
+
+    /// Options are resolved once for a run of like requests.
+    @Test func theNextRequestFollowsAChangeAndItsOwnChoices() throws {
+        let cluster = try TestCluster()
+        let key = ObjectKey(type: "default", bucket: "a", key: "k")
+        func quorum(r: Quorum? = nil) -> Int {
+            var options = RequestOptions()
+            options.r = r
+            return cluster.call(2, ClientRequest(key: key, operation: .get, options: options)).receipt.asked.quorum
+        }
+        #expect([quorum(), quorum(r: .all), quorum()] == [2, 3, 2])
+        let change = PropertiesChange(
+            bucket: key.prefixes.bucket, patch: PropertiesPatch([.r], of: BucketProperties(r: .one)))
+        cluster.feed(.setProperties(ReplyToken(rawValue: 900), change), to: MemberNumber(1))
+        cluster.settle()
+        #expect(quorum() == 1)
+    }
 }

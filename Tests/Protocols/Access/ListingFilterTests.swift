@@ -28,7 +28,7 @@ private final class PagingNode: NodeGateway {
         done(.items(names.map { ListedPage.Item(name: $0) }, next: rest.dropFirst(2).first?.bytes))
     }
 
-    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void)
+    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: ReplyHandler)
         -> Bool
     {
         fake.perform(request, from: client, done)

@@ -30,7 +30,7 @@ final class ScriptedGateway: NodeGateway {
     var now: WallTime { fake.now }
     var isClockAgreed: Bool { true }
 
-    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void)
+    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: ReplyHandler)
         -> Bool
     {
         whenAsked.withLock { $0.take() }?()

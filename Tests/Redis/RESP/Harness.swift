@@ -38,8 +38,8 @@ final class ScriptedGateway: NodeGateway {
         /// The bytes of the objects that replies have brought.
         var returnedBytes = 0
         /// Of each announcement: how many requests had come before it, and which of its keys were to be written.
-        var announced: [(after: Int, writes: [Bool])] = []
-        var expected: [Bool] = []
+        var announced: [(after: Int, writes: Int)] = []
+        var expected = 0
         /// How long each request says that it has taken.
         var duration: TimeSpan?
         /// While it is not nil, requests and their answers wait here for `step`.
@@ -59,7 +59,7 @@ final class ScriptedGateway: NodeGateway {
     var isClockAgreed: Bool { state.withLock { $0.isClockAgreed } }
     var now: WallTime { state.withLock { WallTime(milliseconds: $0.time) } }
 
-    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void)
+    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: ReplyHandler)
         -> Bool
     {
         guard state.withLock({ $0.delayed == nil }) else {
@@ -133,11 +133,11 @@ final class ScriptedGateway: NodeGateway {
         return reply
     }
 
-    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { change { $0.expected.append(isWrite) } }
-    func prefetch() { change { $0.announced.append((fake.requests.count, exchange(&$0.expected, with: []))) } }
+    func expect(write key: UnsafeRawBufferPointer) { change { $0.expected += 1 } }
+    func prefetch() { change { $0.announced.append((fake.requests.count, exchange(&$0.expected, with: 0))) } }
 
     var returnedBytes: Int { state.withLock { $0.returnedBytes } }
-    var announced: [(after: Int, writes: [Bool])] { state.withLock { $0.announced } }
+    var announced: [(after: Int, writes: Int)] { state.withLock { $0.announced } }
 
     func list(
         _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void

@@ -16,7 +16,7 @@ import Testing
         #expect(first.node.fake.requests.isEmpty)
         #expect(try clients.map { try $0.heard() } == clients.indices.map { ":\($0)\r\n" })
         #expect(first.node.announced.map(\.after) == [0, 16])
-        #expect(first.node.announced.map(\.writes.count) == [16, 4])
+        #expect(first.node.announced.map(\.writes) == [16, 4])
     }
 
     @Test func aLongPipelineBeginsAtOnceBehindWhatHasWaited() throws {

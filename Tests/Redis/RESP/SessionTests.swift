@@ -139,14 +139,14 @@ import Testing
         #expect(
             heard.split(separator: "\r\n").map { $0.prefix(4) } == ["+OK", "-ERR", "$1", "1", "+PON", "+OK", "-ERR"])
         #expect(client.node.announced.map(\.after) == [0])
-        #expect(client.node.announced.map(\.writes) == [[true, false, true]])
+        #expect(client.node.announced.map(\.writes) == [2])
     }
 
     @Test func fewCommandsAndFewBytesAreReadAhead() throws {
         let client = try Conversation()
-        _ = try client.say((0 ..< 20).map { "GET k\($0)\r\n" }.joined())
+        _ = try client.say((0 ..< 20).map { "SET k\($0) v\r\n" }.joined())
         _ = try client.say((0 ..< 3).map { "SET k\($0) \(String(repeating: "v", count: 3_000))\r\n" }.joined())
-        #expect(client.node.announced.map(\.writes.count) == [16, 4, 2, 1])
+        #expect(client.node.announced.map(\.writes) == [16, 4, 2, 1])
     }
 
     @Test func aClientThatSaysQuitIsAnsweredAndSentAway() throws {

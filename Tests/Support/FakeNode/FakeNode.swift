@@ -131,7 +131,7 @@ package final class FakeNode: AdminGateway {
     package var isClockAgreed: Bool { true }
 
     package func perform(
-        _ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ request: ClientRequest, from client: ClientFlow?, _ done: ReplyHandler
     ) -> Bool {
         let gate = state.withLock { state in
             state.requests.append(request)

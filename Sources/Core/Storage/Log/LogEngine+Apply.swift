@@ -27,12 +27,15 @@ extension LogEngine {
         account(written: Int(queue.appliedEnd - start))
     }
 
-    public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
+    public func put(_ value: ByteBuffer, note: ByteBuffer, digest: UInt64, _ group: Group, _ key: ByteBuffer)
+        throws(StorageFailure)
+    {
         var failure: StorageFailure?
         Self.withBytes(value, note, key) { value, note, key in
             do throws(StorageFailure) { try put(value, note: note, group, key) } catch { failure = error }
         }
         if let failure { throw failure }
+        queue.recent.note(digest: digest)
     }
 
     private func put(

@@ -43,6 +43,12 @@ extension LogEngine {
         return read(group, key, passesMemory: false)
     }
 
+    public func withCached(
+        _ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer, inout UInt64) -> Void
+    ) -> Bool {
+        queue.recent.withValue(of: key, in: group, body)
+    }
+
     /// Looks where `get` does, so that `prefetch` serves both.
     public func size(_ group: Group, _ key: ByteBuffer) -> Int {
         key.withUnsafeReadableBytes { key in

@@ -5,7 +5,7 @@
 // nothing else is but a record that the index points at in that moment.
 //
 // Before each record stands where its key was in the index when it was written, so that the next write need not search for it (as by
-// InnoDB's adaptive hash index). That is a guess: the index looks whether it is true.
+// InnoDB's adaptive hash index). That is a guess: the index looks whether it is true. Before that stands the caller's digest of the value.
 
 import CoteriePrimitives
 import NIOCore
@@ -19,6 +19,8 @@ struct RecentRecords: ~Copyable {
     private static let bytesPerPlace = 128
     /// Places that a key may have: half a line of the processor's cache.
     private static let ways = 4
+    /// A record's digest and its place in the index.
+    private static let bytesBefore = 8 + IndexPlace.length
     /// Bytes of a record that are prefetched at most: the processor follows a longer one by itself.
     private static let mostPrefetched = 320
 
@@ -30,7 +32,7 @@ struct RecentRecords: ~Copyable {
     private var lap = 0
     /// Sets of `ways` places, the newest put first. No two of a set have one tag, so a key has one place at most.
     private var table: [Put] = []
-    private var copies = ReusedBuffer()
+    private var copies = Arena()
     /// How long a record is stands in the record itself: it is taken to be as long as the longer ones of late.
     private var prefetched = 0
     /// Where in the ring the record lies that `keep` was told last; nil: nowhere.
@@ -80,8 +82,9 @@ struct RecentRecords: ~Copyable {
         for place in (first ..< (former ?? first + Self.ways - 1)).reversed() { table[place + 1] = table[place] }
         table[first] = Put(hash, at: end)
         let start = start(of: table[first])
-        ring.withVeryUnsafeMutableBytes {
+        withRing {
             $0.store(IndexPlace.unknown.bits, at: start - IndexPlace.length)
+            $0.store(0 as UInt64, at: start - Self.bytesBefore)
             $0.write(record, at: start)
         }
         lastKept = start
@@ -92,7 +95,29 @@ struct RecentRecords: ~Copyable {
     @inline(__always)
     mutating func note(_ place: IndexPlace) {
         guard let lastKept else { return }
-        ring.withVeryUnsafeMutableBytes { $0.store(place.bits, at: lastKept - IndexPlace.length) }
+        withRing { $0.store(place.bits, at: lastKept - IndexPlace.length) }
+    }
+
+    /// The same.
+    @inline(__always)
+    mutating func note(digest: UInt64) {
+        guard let lastKept else { return }
+        withRing { $0.store(digest, at: lastKept - Self.bytesBefore) }
+    }
+
+    /// See `StorageEngine.withCached`.
+    @inline(__always)
+    mutating func withValue(
+        of key: UnsafeRawBufferPointer, in group: Group, _ body: (UnsafeRawBufferPointer, inout UInt64) -> Void
+    ) -> Bool {
+        withRing { memory in
+            let raw = UnsafeRawBufferPointer(memory)
+            guard let record = find(key, in: group, raw), record.bodyIsIntact(in: raw) else { return false }
+            var digest = raw.load(at: record.start &- Self.bytesBefore, as: UInt64.self)
+            body(record.value(in: raw), &digest)
+            memory.store(digest, at: record.start &- Self.bytesBefore)
+            return true
+        }
     }
 
     /// What was noted of a record that `prefetchRecord` has found.
@@ -101,18 +126,26 @@ struct RecentRecords: ~Copyable {
         ring.withVeryUnsafeBytes { IndexPlace(bits: $0.load(at: start - IndexPlace.length, as: UInt32.self)) }
     }
 
+    /// The ring is never shared, so nothing has to be copied before a write.
+    @inline(__always)
+    private func withRing<Result>(_ body: (UnsafeMutableRawBufferPointer) -> Result) -> Result {
+        ring.withVeryUnsafeBytes { body(UnsafeMutableRawBufferPointer(mutating: $0)) }
+    }
+
     /// What a record takes of the ring: the next of its key is often a byte longer.
     @inline(__always)
-    private static func room(for length: Int) -> Int { (IndexPlace.length + length + 15) & ~15 }
+    private static func room(for length: Int) -> Int { (bytesBefore + length + 15) & ~15 }
 
     /// A record takes the room of the one that it replaces, so that keys which are written often push no others out. False where it does
     /// not fit there, or the ring will soon come round to it.
     @inline(__always)
     private mutating func overwrite(_ former: Put, with record: UnsafeRawBufferPointer) -> Bool {
         guard former.position + capacity - capacity / 8 >= end else { return false }
-        return ring.withVeryUnsafeMutableBytes { [start = start(of: former)] raw in
+        return withRing { raw in
+            let start = start(of: former)
             let length = RecordHead(.put, in: UnsafeRawBufferPointer(raw), at: start).length
             guard Self.room(for: record.count) <= Self.room(for: length) else { return false }
+            raw.store(0 as UInt64, at: start - Self.bytesBefore)
             raw.write(record, at: start)
             return true
         }
@@ -147,8 +180,7 @@ struct RecentRecords: ~Copyable {
         key.withUnsafeReadableBytes { key in
             ring.withVeryUnsafeBytes { raw in
                 guard let record = find(key, in: group, raw), record.bodyIsIntact(in: raw) else { return nil }
-                let part = part(record, raw)
-                return copies.next(atMost: part.count) { $0.raw(part) }
+                return copies.copy(part(record, raw))
             }
         }
     }
@@ -171,7 +203,9 @@ struct RecentRecords: ~Copyable {
     @inline(__always)
     func prefetchRecord(of key: UnsafeRawBufferPointer, in group: Group) -> Int? {
         guard !table.isEmpty, let start = start(of: Self.hash(group, key)) else { return nil }
-        ring.withVeryUnsafeBytes { $0.prefetch(at: start, count: prefetched + 63) }
+        ring.withVeryUnsafeBytes {
+            $0.prefetch(at: start - Self.bytesBefore, count: prefetched + Self.bytesBefore + 63)
+        }
         return start
     }
 
@@ -184,7 +218,7 @@ struct RecentRecords: ~Copyable {
 
     @inline(__always)
     private func start(of put: Put) -> Int {
-        IndexPlace.length + (put.position >= lap ? put.position - lap : put.position + capacity - lap)
+        Self.bytesBefore &+ (put.position >= lap ? put.position &- lap : put.position &+ capacity &- lap)
     }
 
     /// 32 bits. Keys that are made to collide only push each other out.

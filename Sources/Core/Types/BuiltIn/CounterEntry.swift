@@ -82,8 +82,8 @@ enum CounterEntry: Hashable {
 
     /// - Parameter minter: whose dot it gets.
     func encoded(by minter: ReplicaID) -> ByteBuffer {
-        var out = ByteBuffer(integer: 1 as UInt8)
-        func begin(_ kind: UInt8) { out.writeInteger(kind) }
+        var out = ByteBuffer(capacity: 32)
+        func begin(_ kind: UInt8) { out.writeInteger(1 << 8 | UInt16(kind)) }
         switch self {
         case .addition(let amount, let id):
             begin(id.map { $0.round > 0 ? 4 : 2 } ?? 1)

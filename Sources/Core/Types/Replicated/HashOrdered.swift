@@ -21,6 +21,9 @@ package protocol HashOrdered: Sendable {
     /// The names whose entries an encoded operation reads or writes; nil if the bytes are no operation.
     static func names(in operation: ByteBuffer) -> [ByteBuffer]?
 
+    /// A requirement, so that the loop over a page is compiled for each type.
+    static func entries(of hashes: HashRanges, in outline: Outline) -> [Sibling]
+
     /// How many elements or fields the entries of an object make.
     static func count(of object: CausalObject) -> Int
 }

@@ -33,8 +33,10 @@ package struct KeyTTL {
 
     /// O(marks), beside finding them.
     package init(of object: CausalObject) {
-        let marks = object.ttlMarks
-        if marks.isEmpty { return }
+        if object.hasTTLMarks { add(object.ttlMarks) }
+    }
+
+    private mutating func add(_ marks: [Sibling]) {
         for mark in marks.map(Self.generation).sorted(by: { $0.since < $1.since }) {
             guard let last = generations.indices.last, mark.since < generations[last].until else {
                 generations.append(mark)

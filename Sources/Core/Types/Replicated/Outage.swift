@@ -75,6 +75,9 @@ package protocol OutageFolding: ReplicatedType {
     /// Nil of other entries.
     static func exclusion(in entry: Sibling) -> Exclusion?
 
+    /// Clients take a key with any entry for present, so they are not shown bookkeeping alone.
+    static func isAllBookkeeping(_ object: CausalObject) -> Bool
+
     /// Whether only owners need the entry.
     static func isBookkeeping(_ entry: Sibling) -> Bool
 
@@ -83,9 +86,8 @@ package protocol OutageFolding: ReplicatedType {
 }
 
 extension OutageFolding {
-    /// The object as clients get it. They take a key with any entry for present, so bookkeeping alone is left out.
-    package static func shown(_ object: CausalObject) -> CausalObject {
-        object.siblings.anySatisfy { !isBookkeeping($0) } ? object : object.keeping([])
+    package static func isAllBookkeeping(_ object: CausalObject) -> Bool {
+        !object.siblings.anySatisfy { !isBookkeeping($0) }
     }
 
     static func hasExclusion(_ object: CausalObject, where fits: (Exclusion) -> Bool = { _ in true }) -> Bool {

@@ -54,7 +54,7 @@ public struct Occasion: Hashable, Sendable {
     /// Only tests set it: an ordered assignment ranks like a plain one (against Rules, section 10, rule 13).
     package var ranksByClock = false
 
-    public init(
+    @inlinable public init(
         minter: ReplicaID, observed: VersionVector? = nil, now: WallTime, id: OperationID? = nil,
         hasReadMajority: Bool = true, maxObjectBytes: Int = .max
     ) {

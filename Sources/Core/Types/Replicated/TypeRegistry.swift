@@ -99,9 +99,14 @@ public final class AnyReplicatedType: Sendable {
         judging = { T.isWorthFolding($0, by: $1, entries: $2) }
     }
 
-    /// The type's own entries.
+    /// Shows `body` the type's own entries, without a copy if the object has no others.
     @inline(__always)
-    private func own(_ object: CausalObject) -> CausalObject { takesTTL ? object.withoutTTLMarks : object }
+    private func withOwn<Result, Failure>(
+        _ object: CausalObject, _ body: (CausalObject) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        guard takesTTL, object.hasTTLMarks else { return try body(object) }
+        return try body(object.withoutTTLMarks)
+    }
 
     /// How an encoded operation may travel; throws where the bytes are no operation of the type.
     public func traits(of operation: ByteBuffer) throws(TypeFault) -> OperationTraits { try inspecting(operation) }
@@ -109,7 +114,9 @@ public final class AnyReplicatedType: Sendable {
     /// What an encoded operation does to the object at its minter.
     public func apply(
         _ operation: ByteBuffer, to object: CausalObject, _ occasion: Occasion
-    ) throws(TypeFault) -> TypeChange { try applying(operation, own(object), occasion) }
+    ) throws(TypeFault) -> TypeChange {
+        try withOwn(object) { (own) throws(TypeFault) in try applying(operation, own, occasion) }
+    }
 
     /// The event of an encoded operation, with dots from `first` on; nil of one that was applied before.
     public func event(
@@ -124,7 +131,7 @@ public final class AnyReplicatedType: Sendable {
     /// The encoded value.
     public func value(of object: CausalObject) throws(TypeFault) -> ByteBuffer {
         var out = ByteBuffer(capacity: 64)
-        try reading(own(object), &out)
+        try withOwn(object) { (own) throws(TypeFault) in try reading(own, &out) }
         return out
     }
 
@@ -154,26 +161,26 @@ public final class AnyReplicatedType: Sendable {
 
     /// See `ReplicatedType.fold`.
     public func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
-        try folding(own(object), occasion)
+        try withOwn(object) { (own) throws(TypeFault) in try folding(own, occasion) }
     }
 
     /// See `ReplicatedType.seesFolds`.
-    public func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool { seeing(observed, own(object)) }
+    public func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool {
+        withOwn(object) { seeing(observed, $0) }
+    }
 
     /// See `ReplicatedType.checkRemoval`.
     package func checkRemoval(
         _ observed: VersionVector?, by member: MemberNumber, of object: CausalObject
-    ) throws(TypeFault) { try checking(observed, member, own(object)) }
+    ) throws(TypeFault) { try withOwn(object) { (own) throws(TypeFault) in try checking(observed, member, own) } }
 
     /// See `ReplicatedType.isWorthFolding`. An exclusion must be dropped however small the object is.
     public func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
-        guard folds else { return false }
-        let object = own(object)
-        return judging(object, minter, entries) || outageFolding?.hasExclusion(object) == true
+        folds && withOwn(object) { judging($0, minter, entries) || outageFolding?.hasExclusion($0) == true }
     }
 
     /// See `ReplicatedType.isThere`.
-    public func isThere(_ object: CausalObject) -> Bool { finding(own(object)) }
+    public func isThere(_ object: CausalObject) -> Bool { withOwn(object, finding) }
 
     /// See `ReplicatedType.isThere(_:at:)`.
     public func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
@@ -187,7 +194,7 @@ public final class AnyReplicatedType: Sendable {
 
     /// See `ReplicatedType.isHandedBack`.
     public func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool {
-        folds && handingBack(own(object), isMeant)
+        folds && withOwn(object) { handingBack($0, isMeant) }
     }
 }
 

@@ -194,7 +194,9 @@ final class Settling {
             world.probes.reach(.summedRead)
             return true
         }
-        if let folding = try? TypeRegistry.standard[kind.rawValue].outageFolding { held = folding.shown(held) }
+        if (try? TypeRegistry.standard[kind.rawValue].outageFolding)?.isAllBookkeeping(held) == true {
+            held = held.keeping([])
+        }
         return held == found
     }
 

@@ -487,9 +487,9 @@ extension Input {
     /// How many requests it speaks of: each costs a process as much as a message of its own.
     fileprivate var weight: Int {
         switch self {
-        case .peer(.fetchBatch(let batch), _): batch.fetches.count
-        case .peer(.contextQuery(let query), _): query.keys.count
-        case .peer(.storeBatch(let batch), _): batch.stores.count
+        case .peer(.fetchBatch(let batch), _): batch.rows.count
+        case .peer(.contextQuery(let query), _): query.rows.count
+        case .peer(.storeBatch(let batch), _): batch.rows.count
         case .peer(.storeReply(let reply), _): 1 + reply.others.count
         default: 1
         }

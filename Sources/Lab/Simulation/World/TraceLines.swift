@@ -33,7 +33,7 @@ extension Message {
             }
         case .fetchBatch(let batch): batch.fetches.map { Message.fetch($0).line }.joined(separator: "; ")
         case .ordering(let ordering): ordering.description
-        case .contextQuery(let query): "\(query.keys.count) keys"
+        case .contextQuery(let query): "\(query.rows.count) keys"
         case .contextReply(let reply): reply.answers.map { $0.context?.description ?? "unknown" }.joined(separator: " ")
         case .layoutRequest(let request): "\(request.epoch)"
         case .layoutReply(let reply): "\(reply.layout.readableBytes) bytes"

@@ -32,7 +32,7 @@ extension Message {
     fileprivate var valueBytes: Int {
         switch self {
         case .store(let store): store.object.readableBytes
-        case .storeBatch(let batch): batch.stores.reduce(0) { $0 + $1.object.readableBytes }
+        case .storeBatch(let batch): batch.rows.bytes.readableBytes
         case .request(let request): request.request.valueBytes
         default: 0
         }

@@ -20,6 +20,9 @@ package struct PropertiesTable {
     /// How often the length of some feed has changed. While it is 0, no bucket has a feed.
     package private(set) var feedChanges = 0
 
+    /// How often any override has changed.
+    package private(set) var changes = 0
+
     init() {}
 
     /// Restores the metadata record. Unreadable entries are skipped, and the peers send them again.
@@ -84,6 +87,7 @@ package struct PropertiesTable {
     private mutating func keep(_ properties: BucketProperties, of bucket: ByteBuffer) {
         if properties.feed?.rounds ?? 0 != feed(of: bucket)?.rounds ?? 0 { feedChanges += 1 }
         byBucket[bucket] = properties
+        changes += 1
         // A prefix from a peer may be malformed.
         let first = ObjectKey(encoded: ObjectKey(in: bucket, key: ByteBuffer()).bytes)
         if let first, first.bucket.readableBytes == 0 { byType[first.prefixes.type] = properties }

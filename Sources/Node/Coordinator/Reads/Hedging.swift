@@ -49,13 +49,13 @@ final class Hedging: NodePart {
         if far != 0, zoneSuffices(machine, without: far, now) {
             machine.staysInZone = true
             for place in machine.owners.indices where far & 1 << place != 0 && view.isReachable(machine.owners[place]) {
-                _ = machine.leaveOut(machine.owners[place])
+                machine.leaveOut(place)
             }
             leaveOutSpare(machine, among: ~far, far: 0, now)
         } else if coordination.plan.options.uncounted == 0 {
             leaveOutSpare(machine, among: .max, far: far, now)
         }
-        guard machine.leftOut > 0 else { return }
+        guard machine.hasLeftOut else { return }
         saved = min(saved + 1, Self.mostSaved)
         waiting.insert(coordination.id, at: due)
     }
@@ -75,28 +75,44 @@ final class Hedging: NodePart {
     ///   - far: the same for the owners in other zones.
     private func leaveOutSpare(_ machine: ReadMachine, among places: UInt32, far: UInt32, _ now: Now) {
         let owners = machine.owners
-        var left = owners.indices.count { places & 1 << $0 != 0 } - max(machine.quorum.asked.most, 2)
-        guard left > 0, machine.canLeaveOut else { return }
-        var late: [MemberNumber] = []
-        for place in owners.indices where places & 1 << place != 0 && owners[place] != me {
+        var (others, late, left) = (0 as UInt32, 0 as UInt32, -max(machine.quorum.asked.most, 2))
+        for place in owners.indices where places & .bit(place) != 0 {
+            left += 1
+            guard owners[place] != me else { continue }
             guard view.isWell(owners[place]) else { return }
-            if peers.promptness(of: owners[place], now) != .prompt { late.append(owners[place]) }
+            others |= .bit(place)
+            if peers.isLate(owners[place], now) { late |= .bit(place) }
         }
-        late.sort { peers.promptness(of: $0, now) > peers.promptness(of: $1, now) }
-        for owner in late where left > 0 && machine.leaveOut(owner) { left -= 1 }
+        guard left > 0, machine.canLeaveOut else { return }
+        if late != 0 { leaveOut(late: late, machine, &left, now) }
         if !peers.outbox.hasReads { turn &+= 1 }
-        if far != 0 { leaveOutInTurn(machine, among: far, &left) }
-        leaveOutInTurn(machine, among: places, &left)
+        if far != 0 { leaveOutInTurn(machine, owners, among: far & others, &left) }
+        leaveOutInTurn(machine, owners, among: others, &left)
     }
 
-    private func leaveOutInTurn(_ machine: ReadMachine, among places: UInt32, _ left: inout Int) {
+    /// The latest first.
+    @inline(never)
+    private func leaveOut(late: UInt32, _ machine: ReadMachine, _ left: inout Int, _ now: Now) {
         let owners = machine.owners
-        for sparesAsked in [true, false] {
-            for step in owners.indices where left > 0 {
-                let place = (Int(turn % UInt(owners.count)) + step) % owners.count
-                guard places & 1 << place != 0, owners[place] != me else { continue }
-                if !sparesAsked || !peers.outbox.isAsked(owners[place]), machine.leaveOut(owners[place]) { left -= 1 }
+        let places = owners.indices.filter { late & .bit($0) != 0 }
+            .sorted { peers.promptness(of: owners[$0], now) > peers.promptness(of: owners[$1], now) }
+        for place in places where left > 0 && machine.leaveOut(place) { left -= 1 }
+    }
+
+    /// Goes round twice, and the first time passes over the owners that are asked anyway.
+    @inline(__always)
+    private func leaveOutInTurn(
+        _ machine: ReadMachine, _ owners: [MemberNumber], among places: UInt32, _ left: inout Int
+    ) {
+        var place = Int(turn % UInt(owners.count))
+        for step in 0 ..< 2 * owners.count {
+            guard left > 0 else { return }
+            if places & .bit(place) != 0, step >= owners.count || !peers.outbox.isAsked(owners[place]),
+                machine.leaveOut(place)
+            {
+                left -= 1
             }
+            place = place + 1 == owners.count ? 0 : place + 1
         }
     }
 
@@ -117,12 +133,12 @@ final class Hedging: NodePart {
     var due: Instant? { waiting.earliest.map(requests.coarse) }
 
     /// The next read that has waited too long, and is to ask the owners that it left out.
-    func nextLate(_ now: Now) -> (Coordination, ReadMachine)? {
+    func nextLate(_ now: Now) -> Coordination? {
         while let id = waiting.popDue(at: now.monotonic, isLive: { requests.contains($0) }) {
-            guard let coordination = requests[id], case .reading(let machine, _) = coordination.phase,
-                machine.leftOut > 0, !machine.isDecided
+            guard let coordination = requests[id], case .reading = coordination.phase, coordination.read.hasLeftOut,
+                !coordination.read.isDecided
             else { continue }
-            if hedges(machine, coordination, now) { return (coordination, machine) }
+            if hedges(coordination.read, coordination, now) { return coordination }
         }
         return nil
     }

@@ -22,7 +22,6 @@ import DequeModule
 /// A read that was made for a write, and is decided.
 struct ReadForWrite {
     let coordination: Coordination
-    let machine: ReadMachine
     let purpose: ReadPurpose
 }
 
@@ -52,7 +51,8 @@ final class QuorumReads: NodePart {
         hedging = Hedging(view, replica, requests, peers)
     }
 
-    func nextDecidedForWrite() -> ReadForWrite? { decidedForWrites.popFirst() }
+    @inline(__always)
+    func nextDecidedForWrite() -> ReadForWrite? { decidedForWrites.isEmpty ? nil : decidedForWrites.popFirst() }
 
     func tick() {
         repairedWhole = []
@@ -66,12 +66,12 @@ final class QuorumReads: NodePart {
         _ coordination: Coordination, _ options: ResolvedOptions, _ purpose: ReadPurpose, afresh: Bool = false,
         _ now: Now, _ effects: inout Effects
     ) {
-        let machine = ReadMachine(
-            owners: coordination.plan.owners, fallbacks: options.sloppy ? coordination.plan.fallbacks : [],
-            quorum: ReadQuorum(
-                asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum,
-                uncounted: options.uncounted),
-            projection: purpose == .answer ? coordination.request.options.projection : nil)
+        let (machine, owners, request) = (coordination.read, coordination.plan.owners, coordination.request)
+        let quorum = ReadQuorum(
+            asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum,
+            uncounted: options.uncounted)
+        machine.begin(owners: owners, quorum: quorum, isSloppy: options.sloppy)
+        if purpose == .answer, let projection = request.options.projection { machine.project(onto: projection) }
         if !purpose.needsQuorum {
             if let dot = replica.acceptors.writeAwaitedByRepair(of: coordination.key, in: coordination.plan.group) {
                 machine.wait = .forWrite(dot)
@@ -80,25 +80,25 @@ final class QuorumReads: NodePart {
             machine.wait = .forAnyBatch
         }
         coordination.asked = now.monotonic
-        coordination.phase = .reading(machine, purpose)
-        if coordination.plan.owners.contains(me) {
-            readOwnReplica(machine, coordination, &effects)
-        } else if purpose == .answer, !afresh, machine.projection == nil,
+        coordination.phase = .reading(purpose)
+        if let place = coordination.plan.ownPlace {
+            readOwnReplica(of: request.key, at: place, coordination, &effects)
+        } else if purpose == .answer, !afresh, !machine.hasProjection,
             let last = lastReads.state(of: coordination.key, pagedBy: coordination.rule.labelling)
         {
             machine.build(on: last)
         }
         machine.lossesBefore = replica.store.lost.found
         if purpose == .answer { hedging.leaveOut(machine, coordination, now) }
-        for place in machine.owners.indices where machine.owners[place] != me {
-            let owner = machine.owners[place]
+        for place in owners.indices where owners[place] != me {
+            let owner = owners[place]
             if !view.isWell(owner) {
                 machine.missing += 1
                 if !view.isReachable(owner) {
                     machine.add(.failed(.insufficientReplicas), from: owner, rule: coordination.rule)
                 }
             }
-            if machine.isWaiting(for: owner) { fetch(from: owner, machine, coordination, now) }
+            if machine.isWaiting(at: place) { fetch(request, from: owner, coordination, now) }
         }
         progress(coordination, machine, purpose, now, &effects)
     }
@@ -114,75 +114,89 @@ final class QuorumReads: NodePart {
             asked: AskedQuorum(n: Int(group.n), quorum: Int(group.n)), notfoundOK: true, basicQuorum: false,
             sloppy: false,
             returnBody: false, head: false, timeout: settings.repairTimeout)
-        let coordination = Coordination(
-            target: .none, request: ClientRequest(key: key, operation: .get), plan: view.plan(for: group, options),
-            rule: view.rule(of: key),
-            started: now.monotonic, deadline: now.monotonic + settings.repairTimeout)
+        let coordination = requests.make(
+            ClientRequest(key: key, operation: .get), for: .none, view.plan(for: group, options), view.rule(of: key),
+            started: now.monotonic, timeout: settings.repairTimeout)
         requests.begin(coordination)
         start(coordination, options, .allOwners(purpose), now, &effects)
     }
 
     /// The ordered batch that the own replica's answer has waited for is applied, or let go.
     func batchSettled(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
-        guard case .reading(let machine, let purpose) = coordination.phase, machine.isWaiting(for: me) else { return }
-        readOwnReplica(machine, coordination, hasWaited: true, &effects)
-        progress(coordination, machine, purpose, now, &effects)
+        guard case .reading(let purpose) = coordination.phase, let place = coordination.plan.ownPlace,
+            coordination.read.isWaiting(at: place)
+        else { return }
+        readOwnReplica(of: coordination.key, at: place, coordination, hasWaited: true, &effects)
+        progress(coordination, coordination.read, purpose, now, &effects)
     }
 
     private func readOwnReplica(
-        _ machine: ReadMachine, _ coordination: Coordination, hasWaited: Bool = false, _ effects: inout Effects
+        of key: ObjectKey, at place: Int, _ coordination: Coordination, hasWaited: Bool = false,
+        _ effects: inout Effects
     ) {
-        if let code = replica.reader.objection { return ownAnswered(.failed(code), machine, coordination) }
+        let (machine, group) = (coordination.read, coordination.plan.group)
+        if let code = replica.reader.objection { return ownAnswered(.failed(code), at: place, coordination) }
         let wait: Fetch.Wait = machine.wait == .forAnyBatch && !hasWaited ? .forAnyBatch : .none
-        switch replica.acceptors.verdict(onReading: coordination.key, in: coordination.plan.group, wait) {
+        switch replica.acceptors.verdict(onReading: key, in: group, wait) {
         case .proceed: break
-        case .wait: return replica.acceptors.awaitBatch(in: coordination.plan.group, forRead: coordination.id)
-        case .refuse: return ownAnswered(.failed(.notInSync), machine, coordination)
+        case .wait: return replica.acceptors.awaitBatch(in: group, forRead: coordination.id)
+        case .refuse: return ownAnswered(.failed(.notInSync), at: place, coordination)
         }
-        let local = replica.store.load(machine.projection?.part, coordination.plan.group, coordination.key, &effects)
-        guard case .pending(let ticket) = local else { return ownAnswered(ReplicaAnswer(local), machine, coordination) }
-        replica.store.awaitLoad(ticket, coordination.plan.group, coordination.key, for: .read(coordination.id))
+        var digest: UInt64?
+        let part = machine.hasProjection ? machine.projection?.part : nil
+        switch replica.store.load(part, group, key, digest: &digest, &effects) {
+        case .object(let object): ownAnswered(.object(object), digest: digest, at: place, coordination)
+        case .absent: ownAnswered(.absent, at: place, coordination)
+        case .corrupt: ownAnswered(.failed(.corrupt), at: place, coordination)
+        case .pending(let ticket): replica.store.awaitLoad(ticket, group, key, for: .read(coordination.id))
+        }
     }
 
-    private func ownAnswered(_ answer: ReplicaAnswer, _ machine: ReadMachine, _ coordination: Coordination) {
-        var (part, digest) = (nil as CausalObject?, nil as UInt64?)
-        if case .object(let object) = answer {
-            part = replica.store.project(object, of: coordination.key, machine.projection)
-            // A read without values must not hash one large value at every owner.
-            if part == nil || replica.store.isLarge(object) {
-                digest = replica.store.digest(ofAnyState: object, coordination.plan.group, coordination.key)
-            }
+    /// - Parameter digest: of the answer's object, if it is at hand.
+    private func ownAnswered(
+        _ answer: ReplicaAnswer, digest: UInt64? = nil, at place: Int, _ coordination: Coordination
+    ) {
+        let (machine, round) = (coordination.read, view.rounds.current)
+        if answer.isOfAStore, let floor = coordination.request.options.floor {
+            machine.note(handled: replica.store.clocks.handled(of: floor, in: coordination.plan.group), by: me)
         }
-        let handled =
-            coordination.request.options.floor.map { replica.store.clocks.handled(of: $0, in: coordination.plan.group) }
-            ?? VersionVector()
-        func take(_ answer: borrowing ReplicaAnswer) {
-            machine.own(
-                answer, digest: digest, round: view.rounds.current, handled: handled, of: me, rule: coordination.rule)
+        guard digest == nil || machine.hasProjection, case .object(let object) = answer else {
+            return machine.own(answer, digest: digest, round: round, at: place, rule: coordination.rule)
         }
-        if let part { take(.projection(part)) } else { take(answer) }
+        let part = replica.store.project(object, of: coordination.key, machine.projection)
+        // A read without values must not hash one large value at every owner.
+        let whole =
+            part == nil || replica.store.isLarge(object)
+            ? digest ?? replica.store.digest(ofAnyState: object, coordination.plan.group, coordination.key) : nil
+        machine.own(
+            part.map { .projection($0) } ?? answer, digest: whole, round: round, at: place, rule: coordination.rule)
     }
 
-    private func fetch(from owner: MemberNumber, _ machine: ReadMachine, _ coordination: Coordination, _ now: Now) {
+    private func fetch(_ request: ClientRequest, from owner: MemberNumber, _ coordination: Coordination, _ now: Now) {
+        let machine = coordination.read
         var fetch = Fetch(
-            exchange: coordination.id, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
-            digest: machine.ownDigest,
-            floor: coordination.request.options.floor ?? VersionVector(),
-            timeLeft: coordination.deadline - now.monotonic,
-            abridgement: machine.projection.map { .projection($0) }
-                ?? (replica.store.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil))
+            exchange: coordination.id, epoch: layout.epoch, group: coordination.plan.group, key: request.key,
+            digest: machine.ownDigest, timeLeft: coordination.deadline - now.monotonic)
+        if let floor = request.options.floor { fetch.floor = floor }
+        if machine.hasProjection || machine.hasSeveralEntries { fetch.abridgement = abridgement(for: machine) }
         machine.wait.ask(in: &fetch)
         if !coordination.isWrite { fetch.allowance = requests.allowance(of: coordination) }
         peers.outbox.add(fetch, for: owner)
     }
 
-    private func askLeftOut(_ machine: ReadMachine, _ coordination: Coordination, _ now: Now) {
-        for owner in machine.askLeftOut() { fetch(from: owner, machine, coordination, now) }
+    @inline(never)
+    private func abridgement(for machine: ReadMachine) -> Abridgement? {
+        if let projection = machine.projection { return .projection(projection) }
+        return replica.store.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil
+    }
+
+    private func askLeftOut(_ coordination: Coordination, _ now: Now) {
+        for owner in coordination.read.askLeftOut() { fetch(coordination.request, from: owner, coordination, now) }
     }
 
     /// Reads that have waited too long ask the other owners too.
     func hedge(_ now: Now) {
-        while let (coordination, machine) = hedging.nextLate(now) { askLeftOut(machine, coordination, now) }
+        while let coordination = hedging.nextLate(now) { askLeftOut(coordination, now) }
     }
 
     var nextHedge: Instant? { hedging.due }
@@ -203,36 +217,43 @@ final class QuorumReads: NodePart {
         // These reads begin anew under the newer layout, which has been asked for.
         if reply.epoch > layout.epoch, reply.status == .refused(.wrongEpoch) { return }
         let answer = ReplicaAnswer(reply.status)
+        let isOfAStore = answer.isOfAStore
         for place in 0 ... reply.others.count {
             guard let coordination = requests[place == 0 ? reply.exchange : reply.others[place - 1]],
-                case .reading(let machine, _) = coordination.phase
+                case .reading = coordination.phase
             else { continue }
             if reply.storedBytes > 0, !coordination.isWrite,
                 requests.defers(coordination, storedBytes: reply.storedBytes, now, &effects)
             {
                 continue
             }
-            if !reply.hasLosses, answer.isOfAStore, machine.owners.contains(member) { machine.hasIntactOwner = true }
-            answered(coordination, by: member, answer, round: reply.round, handled: reply.handled, now, &effects)
+            if isOfAStore, !reply.handled.isEmpty { coordination.read.note(handled: reply.handled, by: member) }
+            if isOfAStore, !reply.hasLosses, coordination.read.owners.contains(member) {
+                coordination.read.hasIntactOwner = true
+            }
+            answered(coordination, by: member, answer, round: reply.round, now, &effects)
         }
     }
 
     /// Feeds an answer to a request, if that request is still reading.
     /// - Parameter round: in which the answer left its store.
     func answered(
-        _ coordination: Coordination, by member: MemberNumber, _ answer: ReplicaAnswer, round: UInt64 = 0,
-        handled: VersionVector = VersionVector(), _ now: Now, _ effects: inout Effects
+        _ coordination: Coordination, by member: MemberNumber, _ answer: ReplicaAnswer, round: UInt64 = 0, _ now: Now,
+        _ effects: inout Effects
     ) {
-        guard case .reading(let machine, let purpose) = coordination.phase else { return }
-        let owns = machine.owners.contains(member)
-        if owns, answer.isOfAStore, !machine.askedLate.contains(member) {
-            peers.noteTime(.read, of: coordination, by: member, now)
+        guard case .reading(let purpose) = coordination.phase else { return }
+        let machine = coordination.read
+        let place = machine.owners.firstIndex(of: member)
+        if let place {
+            if answer.isOfAStore, machine.askedLate & .bit(place) == 0 {
+                peers.noteTime(.read, of: coordination, by: member, now)
+            }
+            if case .failed(.insufficientReplicas) = answer { machine.missing += 1 }
         }
-        if owns, case .failed(.insufficientReplicas) = answer { machine.missing += 1 }
-        if member == me, owns {
-            ownAnswered(answer, machine, coordination)
+        if member == me, let place {
+            ownAnswered(answer, at: place, coordination)
         } else {
-            machine.add(answer, round: round, handled: handled, from: member, rule: coordination.rule)
+            machine.add(answer, round: round, from: member, rule: coordination.rule)
         }
         progress(coordination, machine, purpose, now, &effects)
     }
@@ -249,7 +270,7 @@ final class QuorumReads: NodePart {
         _ effects: inout Effects
     ) {
         if machine.needsWhole { return readWhole(coordination, now, &effects) }
-        if purpose == .answer, !machine.isDecided,
+        if purpose == .answer, !machine.isDecided, machine.hasSeveralEntries,
             replica.retirement.outlasts(machine.merged, readSince: machine.round, coordination.rule)
         {
             return readWhole(coordination, now, &effects)
@@ -257,9 +278,9 @@ final class QuorumReads: NodePart {
         var asksItself = false
         if !machine.isDecided, purpose.needsQuorum {
             if purpose == .catchUp, machine.quorum.verdict != .waiting {
-                return handOver(coordination, machine, purpose)
+                return handOver(coordination, purpose)
             }
-            let floorIsMet = coordination.request.options.floor.map(machine.meets) ?? true
+            let floorIsMet = coordination.request.options.floor.map { machine.meets($0) } ?? true
             if machine.missing > 0,
                 !ownersWillDo(coordination, machine, now) || machine.quorum.verdict == .enough && !floorIsMet
             {
@@ -274,15 +295,15 @@ final class QuorumReads: NodePart {
                     return readWhole(coordination, now, &effects)
                 }
                 machine.decide()
-                if purpose == .write { return handOver(coordination, machine, purpose) }
+                if purpose == .write { return handOver(coordination, purpose) }
                 answer(coordination, machine, now, &effects)
-            case .enough where machine.waiting + machine.leftOut == 0:
+            case .enough where !machine.isWaiting && !machine.hasLeftOut:
                 // What the session has seen may still be a hint, so all fallbacks are asked before the read fails.
                 if purpose == .answer || coordination.preparation.hasFetched {
                     while askNextFallback(coordination, machine, now) {}
                     asksItself = askItself(coordination, machine)
                 }
-                if machine.waiting > 0 { break }
+                if machine.isWaiting { break }
                 fail(
                     coordination, machine,
                     Failure(
@@ -296,9 +317,9 @@ final class QuorumReads: NodePart {
             return readWhole(coordination, now, &effects)
         }
         if machine.needsLeftOut, !putsOffRepair(machine, coordination, purpose) {
-            askLeftOut(machine, coordination, now)
+            askLeftOut(coordination, now)
         }
-        if machine.waiting == 0 || !requests.linger(coordination, holding: machine.merged.memory) {
+        if !machine.isWaiting || !requests.linger(coordination, holding: machine.merged.memory) {
             end(coordination, machine, purpose)
         } else if asksItself {
             readOwnHints(coordination, now, &effects)
@@ -306,14 +327,15 @@ final class QuorumReads: NodePart {
     }
 
     /// The read is decided, or has taken too long. Its write goes on next.
-    func handOver(_ coordination: Coordination, _ machine: ReadMachine, _ purpose: ReadPurpose) {
+    func handOver(_ coordination: Coordination, _ purpose: ReadPurpose) {
         coordination.phase = .arrived
-        decidedForWrites.append(ReadForWrite(coordination: coordination, machine: machine, purpose: purpose))
+        decidedForWrites.append(ReadForWrite(coordination: coordination, purpose: purpose))
     }
 
     func answer(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects) {
-        let merged = machine.merged
-        if view.needsClock(for: .get, over: merged, coordination.rule) {
+        var object = machine.merged
+        let rule = coordination.rule
+        if view.needsClock(for: .get, over: object, rule) {
             return fail(coordination, machine, ClusterView.unconfirmedClock, now, &effects)
         }
         if machine.quorum.fallbacks > 0 { counters.fallbackReads += 1 }
@@ -321,11 +343,12 @@ final class QuorumReads: NodePart {
         if machine.hasDelta { counters.deltaReads += 1 }
         if machine.isProjected { counters.projectedReads += 1 }
         if machine.isConfirmed { counters.confirmedReads += 1 }
-        if machine.projection == nil, !machine.owners.contains(me) { keepAsLastRead(machine, of: coordination.key) }
-        var object = replica.store.counterSums.shown(merged, of: coordination.key, coordination.rule, at: now.wall)
+        if coordination.plan.ownPlace == nil, !machine.hasProjection { keepAsLastRead(machine, of: coordination.key) }
+        let expires = rule.deadline(of: object, at: now.wall)
+        replica.store.counterSums.show(&object, of: coordination.key, rule, at: now.wall)
         if !machine.isProjected { coordination.omitUnwantedValues(of: &object) }
         var receipt = receipt(coordination, machine, now)
-        receipt.expires = coordination.rule.deadline(of: merged, at: now.wall)
+        receipt.expires = expires
         requests.answer(coordination, .object(object), receipt, &effects)
     }
 
@@ -336,6 +359,7 @@ final class QuorumReads: NodePart {
         requests.answer(coordination, .failed(failure), receipt(coordination, machine, now), &effects)
     }
 
+    @inline(__always)
     private func receipt(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Receipt {
         requests.receipt(
             of: coordination, machine.quorum.asked, met: machine.quorum.met, metPrimary: machine.quorum.primary,
@@ -344,7 +368,7 @@ final class QuorumReads: NodePart {
 
     private func keepAsLastRead(_ machine: ReadMachine, of key: ObjectKey) {
         let state =
-            replica.store.isLarge(machine.merged)
+            machine.hasSeveralEntries && replica.store.isLarge(machine.merged)
             ? LastReads.State(object: machine.merged, digest: machine.mergedDigest) : nil
         if let state, machine.buildsOnLastRead {
             lastReads.advance(to: state, of: key, limit: settings.lastReadBytes)
@@ -386,6 +410,11 @@ final class QuorumReads: NodePart {
         guard reason != .repair || machine.hasSomethingToRepair && !putsOffRepair(machine, coordination, purpose) else {
             return
         }
+        report(coordination, machine, reason)
+    }
+
+    @inline(never)
+    private func report(_ coordination: Coordination, _ machine: ReadMachine, _ reason: OwnersReadPurpose) {
         var read = FinishedRead(
             group: coordination.plan.group, key: coordination.key, epoch: coordination.plan.epoch,
             merged: machine.merged, round: machine.round)
@@ -400,8 +429,8 @@ final class QuorumReads: NodePart {
 
     /// A share of the read's time is over: the owners that were left out are asked, and fallbacks for those that are silent.
     func lookForSilent(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects) {
-        if machine.leftOut > 0 { askLeftOut(machine, coordination, now) }
-        let silent = machine.owners.filter(machine.isWaiting)
+        if machine.hasLeftOut { askLeftOut(coordination, now) }
+        let silent = machine.owners.filter { machine.isWaiting(for: $0) }
         if machine.missing > 0 { for owner in silent { requests.noteOwedAnswer(of: owner) } }
         let asksItself = machine.missing > 0 && askFallbacksOfMissing(coordination, machine, now)
         for _ in silent { askNextFallback(coordination, machine, now) }
@@ -411,8 +440,8 @@ final class QuorumReads: NodePart {
     /// Whether enough owners have answered, or are expected to.
     private func ownersWillDo(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
         func isExpected(_ place: Int) -> Bool {
-            let (owner, standing) = (machine.owners[place], machine.standings[place])
-            guard coordination.lookAt != nil, standing == .waiting || standing == .leftOut else { return false }
+            let owner = machine.owners[place]
+            guard coordination.lookAt != nil, machine.isOpen(place) else { return false }
             return owner == me ? !replica.disk.readsAreStalled : view.isResponsive(owner, now)
         }
         let (quorum, places) = (machine.quorum, machine.owners.indices)
@@ -429,7 +458,9 @@ final class QuorumReads: NodePart {
 
     @discardableResult
     private func askNextFallback(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
-        guard let member = machine.nextFallback(where: { view.isWell($0) }) else { return false }
+        guard let member = machine.nextFallback(of: coordination.plan.fallbacks, where: { view.isWell($0) }) else {
+            return false
+        }
         let fetch = Fetch(
             exchange: coordination.id, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
             digest: nil, hints: true,

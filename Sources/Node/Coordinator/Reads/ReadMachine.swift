@@ -39,22 +39,26 @@ extension ReplicaAnswer {
     }
 }
 
-/// The state of one read. It is a class because each answer changes it in place.
+/// The state of one read. A request has one machine for all its reads, and hands it on to a later request.
 final class ReadMachine {
-    /// What is known of one owner's replica.
-    enum Standing: Equatable {
-        /// The owner has not been asked yet.
-        case leftOut
-        case waiting
-        /// The replica holds an object with this digest; 0 stands for none.
-        case holds(UInt64)
+    /// What is known of the owners' replicas. Each set has one bit for each owner, by its place; an owner that is in none has failed.
+    private struct Standings {
+        var waiting: UInt32 = 0
+        /// Not asked yet.
+        var leftOut: UInt32 = 0
+        /// The replica holds an object whose digest is known.
+        var holding: UInt32 = 0
+        /// The part of `holding` that holds `merged`. As `merged` only grows, a replica that has left this set never returns.
+        var current: UInt32 = 0
         /// The replica holds an object, and has sent a projection of it.
-        case projects
+        var projecting: UInt32 = 0
         /// The replica holds no object. It is repaired if another replica has one.
-        case lacks
+        var lacking: UInt32 = 0
         /// The replica's record is unreadable. The key is lost there, not absent.
-        case corrupt
-        case failed
+        var corrupt: UInt32 = 0
+        var all: UInt32 = 0
+
+        var failed: UInt32 { all & ~(waiting | leftOut | holding | projecting | lacking | corrupt) }
     }
 
     /// The ordered writes that an owner must have applied before it answers.
@@ -73,18 +77,18 @@ final class ReadMachine {
         }
     }
 
-    let owners: [MemberNumber]
-    private(set) var standings: [Standing]
-    private(set) var quorum: ReadQuorum
+    private(set) var owners: [MemberNumber] = []
+    private var standings = Standings()
+    private(set) var quorum = ReadQuorum(asked: AskedQuorum(), notfoundOK: true, basicQuorum: false)
     private(set) var merged = CausalObject()
     private(set) var mergedDigest: UInt64 = 0
-    private(set) var responders: [Responder] = []
-    /// The digest that replicas answer `same` to.
+    private(set) var responders = SmallList<Responder>()
+    /// The digest that replicas answer `same` to. Without one, that answer is the peer's fault.
     private(set) var ownDigest: UInt64?
-    /// What the answer `same` means. If the coordinator has no object to compare, that answer is the peer's fault.
-    private var ownStanding = Standing.failed
+    /// Whether the answer `same` stands for a projection.
+    private var isOwnProjected = false
     /// The projection that replicas may send instead of the whole object (`QuorumReads`).
-    let projection: Projection?
+    private(set) var projection: Projection?
     /// Whether a replica has sent a projection, so that `merged` is a projection too.
     private(set) var isProjected = false
     /// Whether a replica has answered with a delta.
@@ -102,10 +106,6 @@ final class ReadMachine {
     /// The part of the floor that the answering replicas' clocks have handled.
     private var handled = VersionVector()
     private(set) var isDecided = false
-    /// How many replicas were asked and have not answered.
-    private(set) var waiting: Int
-    /// How many owners were not asked.
-    private(set) var leftOut = 0
     /// Whether the owners of the coordinator's zone suffice, so that all others were left out.
     var staysInZone = false
     /// How many owners are away and have no fallback asked in their place yet.
@@ -113,74 +113,99 @@ final class ReadMachine {
     var wait = Wait.none
     /// The read was late while the hedging budget was used up.
     var isHedgePutOff = false
-    /// Owners that were asked later than the others.
-    private(set) var askedLate: [MemberNumber] = []
+    /// One bit for each owner that was asked later than the others.
+    private(set) var askedLate: UInt32 = 0
     /// How many lost records this node knew of when the read began.
     var lossesBefore: UInt64 = 0
     /// Whether another owner has answered that has never lost a record of the group.
     var hasIntactOwner = false
-    private var confirmations = 0
+    private var hasConfirmation = false
     private var firstError: ErrorCode?
-    /// The available fallbacks, in order; empty for a strict quorum.
-    private let fallbacks: [MemberNumber]
+    /// The index of the next fallback that may be asked.
     private var nextFallback = 0
+    /// Whether the plan's fallbacks may be asked.
+    private var isSloppy = false
     /// Fallbacks that were asked and have not answered.
     private var asked: [MemberNumber] = []
+    /// Whether the coordinator, as a fallback, reads its own hints.
+    private(set) var hasAskedItself = false
 
-    init(owners: [MemberNumber], fallbacks: [MemberNumber] = [], quorum: ReadQuorum, projection: Projection? = nil) {
-        self.projection = projection
-        self.owners = owners
-        self.fallbacks = fallbacks
-        self.quorum = quorum
-        standings = owners.map { _ in .waiting }
-        waiting = owners.count
-        responders.reserveCapacity(owners.count)
+    /// Forgets the last read, and lets go of its objects.
+    func clear() {
+        guard standings.all != 0 else { return }
+        (standings, merged, mergedDigest, responders) = (Standings(), CausalObject(), 0, SmallList())
+        (ownDigest, isOwnProjected, isProjected, hasDelta, buildsOnLastRead) = (nil, false, false, false, false)
+        (answersDiffer, isInconclusive, round, isDecided, staysInZone) = (false, false, .max, false, false)
+        (missing, wait, isHedgePutOff, askedLate, lossesBefore, hasIntactOwner) = (0, .none, false, 0, 0, false)
+        (hasConfirmation, firstError, nextFallback, hasAskedItself) = (false, nil, 0, false)
+        if hasProjection { projection = nil }
+        if !unconfirmed.isEmpty { unconfirmed = [] }
+        if !handled.isEmpty { handled = VersionVector() }
+        if !asked.isEmpty { asked = [] }
     }
+
+    /// Begins a read that waits for all owners.
+    @inline(__always)
+    func begin(owners: [MemberNumber], quorum: ReadQuorum, isSloppy: Bool = false) {
+        if standings.all != 0 { clear() }
+        (self.owners, self.quorum, self.isSloppy) = (owners, quorum, isSloppy)
+        standings.all = ~(UInt32.max << owners.count)
+        standings.waiting = standings.all
+    }
+
+    /// Lets replicas send a part. Call it before anybody is asked.
+    func project(onto projection: Projection) { self.projection = projection }
+
+    var hasProjection: Bool { if case .some = projection { true } else { false } }
+
+    /// False if `merged` is certainly not large, and has no siblings. It copies nothing.
+    @inline(__always) var hasSeveralEntries: Bool { merged.siblings.count > 1 || merged.remainder != nil }
+
+    /// Whether some replica was asked and has not answered.
+    var isWaiting: Bool { standings.waiting != 0 || !asked.isEmpty }
+    var hasLeftOut: Bool { standings.leftOut != 0 }
 
     /// Starts from the last read's result. A coordinator that is no owner calls this before it asks anybody.
     func build(on last: LastReads.State) {
-        (merged, mergedDigest, ownStanding) = (last.object, last.digest, .holds(last.digest))
-        ownDigest = last.digest
-        (buildsOnLastRead, unconfirmed) = (true, Array(last.object.context.lastDots))
+        (merged, mergedDigest, ownDigest) = (last.object, last.digest, last.digest)
+        (buildsOnLastRead, unconfirmed) = (true, last.object.context.lastDots)
     }
 
     /// Whether owners may be left out. If the local replica lacks the object or has failed, all other owners are needed.
-    var canLeaveOut: Bool {
-        standings.allSatisfy {
-            switch $0 {
-            case .waiting, .leftOut, .holds, .projects: true
-            case .lacks, .corrupt, .failed: false
-            }
-        }
-    }
+    var canLeaveOut: Bool { standings.lacking | standings.corrupt | standings.failed == 0 }
 
     /// Whether the owner at this index has answered with what it holds, or may still do so.
-    func mayCount(_ place: Int) -> Bool { standings[place] != .failed && standings[place] != .corrupt }
+    func mayCount(_ place: Int) -> Bool { (standings.failed | standings.corrupt) & .bit(place) == 0 }
+
+    /// Whether the owner at this index is waited for, or may still be asked.
+    func isOpen(_ place: Int) -> Bool { (standings.waiting | standings.leftOut) & .bit(place) != 0 }
 
     /// Leaves an owner out for now. Returns false if the read was not waiting for that owner.
-    func leaveOut(_ member: MemberNumber) -> Bool {
-        guard let index = owners.firstIndex(of: member), standings[index] == .waiting else { return false }
-        standings[index] = .leftOut
-        (waiting, leftOut) = (waiting - 1, leftOut + 1)
+    @discardableResult
+    func leaveOut(_ place: Int) -> Bool {
+        guard isWaiting(at: place) else { return false }
+        standings.waiting &= ~.bit(place)
+        standings.leftOut |= .bit(place)
         return true
     }
 
     /// Marks the owners that were left out as asked, and returns them.
     func askLeftOut() -> [MemberNumber] {
-        for index in owners.indices where standings[index] == .leftOut {
-            standings[index] = .waiting
-            askedLate.append(owners[index])
-        }
-        (waiting, leftOut) = (waiting + leftOut, 0)
-        return askedLate
+        askedLate |= standings.leftOut
+        standings.waiting |= exchange(&standings.leftOut, with: 0)
+        return owners(in: askedLate)
+    }
+
+    private func owners(in places: UInt32) -> [MemberNumber] {
+        owners.indices.filter { places & .bit($0) != 0 }.map { owners[$0] }
     }
 
     /// Whether the owners that were left out are needed: all others have answered, and the read is undecided, empty or shows a stale
     /// replica. Another zone is not asked only because the key is missing here, or an owner is away.
     var needsLeftOut: Bool {
-        guard leftOut > 0, waiting == 0 else { return false }
-        if staysInZone { return !isDecided || standings.contains(.corrupt) || hasSomethingToRepair }
-        return !isDecided || merged.isEmpty || standings.contains { !isSettled($0) }
+        guard hasLeftOut, !isWaiting else { return false }
+        if staysInZone { return !isDecided || standings.corrupt != 0 || hasSomethingToRepair }
+        return !isDecided || merged.context.isEmpty || unsettled != 0
     }
 
     /// Whether projections or the last read do not suffice: they give no answer, or some replica has nothing of the key.
@@ -192,34 +217,30 @@ final class ReadMachine {
     /// Whether the read was of a large object, whose replicas may differ only by writes in flight.
     var mayPutOffRepair: Bool { hasDelta && isDecided && !someHaveNothing }
 
-    private var someHaveNothing: Bool { standings.contains { $0 == .lacks || $0 == .corrupt } }
+    private var someHaveNothing: Bool { standings.lacking | standings.corrupt != 0 }
 
     /// Whether projections have decided the read, and shown that some replica is behind.
     var wantsWholeToRepair: Bool { isProjected && answersDiffer && isDecided }
 
-    /// Whether the replica holds the merged object, or was not asked.
-    private func isSettled(_ standing: Standing) -> Bool {
-        switch standing {
-        case .holds(let digest): digest == mergedDigest || isProjected
-        case .leftOut, .projects: true
-        case .waiting, .lacks, .corrupt, .failed: false
-        }
+    /// The owners that were asked, and are not known to hold the merged object.
+    private var unsettled: UInt32 {
+        standings.all
+            & ~((isProjected ? standings.holding : standings.current) | standings.leftOut | standings.projecting)
     }
 
-    /// Takes the local replica's answer, before the other owners are asked.
+    /// Takes the local replica's answer.
     /// - Parameter digest: of the whole object, also beside a projection.
-    @discardableResult
-    func own(
-        _ answer: ReplicaAnswer, digest: UInt64? = nil, round: UInt64, handled: VersionVector, of member: MemberNumber,
-        rule: TypeRule
-    ) -> Verdict {
-        let verdict = add(answer, digest: digest, round: round, handled: handled, from: member, rule: rule)
-        switch owners.firstIndex(of: member).map({ standings[$0] }) {
-        case .holds(let digest): (ownStanding, ownDigest) = (.holds(digest), digest)
-        case .projects: (ownStanding, ownDigest) = (.projects, digest)
-        default: break
-        }
-        return verdict
+    @inline(__always)
+    func own(_ answer: ReplicaAnswer, digest: UInt64?, round: UInt64, at place: Int, rule: TypeRule) {
+        guard isWaiting(at: place) else { return }
+        let held = add(answer, digest: digest, round: round, at: place, rule: rule)
+        isOwnProjected = standings.projecting & .bit(place) != 0
+        ownDigest = isOwnProjected ? digest : held
+    }
+
+    /// Notes the part of the floor that a replica's clock has handled. Call it before that replica's answer is added.
+    func note(handled: VersionVector, by member: MemberNumber) {
+        if isWaiting(for: member) { self.handled.merge(handled) }
     }
 
     /// Whether each entry of the floor is covered by `merged`, or was handled by an answering replica. An entry that is only handled was
@@ -230,97 +251,95 @@ final class ReadMachine {
     }
 
     /// Takes an answer. A replica's second answer changes nothing, and neither does an answer after `giveUp`.
-    ///
-    /// - Parameters:
-    ///   - digest: the object's digest, if it is known.
-    ///   - round: the round in which the answer left its store.
-    ///   - handled: the part of the floor that the replica's clock has handled.
-    @discardableResult
-    func add(
-        _ answer: ReplicaAnswer, digest: UInt64? = nil, round: UInt64 = .max, handled: VersionVector = VersionVector(),
-        from member: MemberNumber, rule: TypeRule
-    ) -> Verdict {
-        guard isWaiting(for: member) else { return quorum.verdict }
-        // A projection that was not asked for is the peer's fault. It is rejected, because it might be stored.
-        if projection == nil, case .projection = answer { return add(.failed(.badRequest), from: member, rule: rule) }
-        waiting -= 1
-        if answer.isOfAStore {
-            self.round = min(self.round, round)
-            if !handled.isEmpty { self.handled.merge(handled) }
+    /// - Parameter round: the round in which the answer left its store.
+    func add(_ answer: ReplicaAnswer, round: UInt64 = .max, from member: MemberNumber, rule: TypeRule) {
+        if let place = owners.firstIndex(of: member) {
+            if isWaiting(at: place) { add(answer, digest: nil, round: round, at: place, rule: rule) }
+        } else if let index = asked.firstIndex(of: member) {
+            asked.remove(at: index)
+            add(answer, round: round, fromFallback: member, rule: rule)
         }
-        guard let index = owners.firstIndex(of: member) else { return add(answer, fromFallback: member, rule: rule) }
-        let counted: Responder.Answer
+    }
+
+    /// Takes the answer of an owner that is waited for, and returns the digest of the object that the owner holds.
+    /// - Parameter digest: of the answer's object, if it is known.
+    @discardableResult
+    private func add(_ answer: ReplicaAnswer, digest: UInt64?, round: UInt64, at place: Int, rule: TypeRule) -> UInt64?
+    {
+        var (counted, held) = (Responder.Answer.value, nil as UInt64?)
+        standings.waiting &= ~.bit(place)
         switch answer {
         case .object(let object):
-            let digest =
-                digest ?? (isProjected ? object.digest : object.digest(near: merged, whoseDigestIs: mergedDigest))
-            standings[index] = .holds(digest)
+            let digest = digest ?? self.digest(of: object)
             merge(object, digest, rule: rule)
-            counted = object.isEmpty ? .notFound : .value
-        case .projection(let part):
-            standings[index] = .projects
+            (counted, held) = (object.isEmpty ? .notFound : .value, digest)
+        case .projection(let part) where hasProjection:
+            standings.projecting |= .bit(place)
             merge(projection: part, rule: rule)
-            counted = .value
+        // A projection that was not asked for is the peer's fault. It is rejected, because it might be stored.
+        case .projection: return add(.failed(.badRequest), digest: nil, round: round, at: place, rule: rule)
         case .delta(let delta):
-            standings[index] = merge(delta: delta, rule: rule).map { .holds($0) } ?? .failed
-            counted = standings[index] == .failed ? .failed : .value
+            held = merge(delta: delta, rule: rule)
+            if held == nil { counted = .failed }
         case .same:
-            standings[index] = ownStanding
-            unconfirmed = []
-            confirmations += 1
-            counted = ownStanding == .failed ? .failed : .value
+            if isOwnProjected { standings.projecting |= .bit(place) } else { held = ownDigest }
+            if !isOwnProjected, held == nil { counted = .failed }
+            if !unconfirmed.isEmpty { unconfirmed = [] }
+            hasConfirmation = true
         case .absent:
-            standings[index] = .lacks
+            standings.lacking |= .bit(place)
             counted = .notFound
         case .failed(let code):
-            standings[index] = code == .corrupt ? .corrupt : .failed
+            if code == .corrupt { standings.corrupt |= .bit(place) }
             if firstError == nil { firstError = code }
             counted = .failed
         }
-        if !isDecided { responders.append(Responder(member: member, role: .primary, answer: counted)) }
-        return quorum.add(counted, role: .primary, at: index)
+        if answer.isOfAStore { self.round = min(self.round, round) }
+        if held != nil { standings.holding |= .bit(place) }
+        if held == mergedDigest { standings.current |= .bit(place) }
+        if !isDecided { responders.append(Responder(member: owners[place], role: .primary, answer: counted)) }
+        quorum.add(counted, role: .primary, at: place)
+        return held
+    }
+
+    @inline(never)
+    private func digest(of object: CausalObject) -> UInt64 {
+        isProjected ? object.digest : object.digest(near: merged, whoseDigestIs: mergedDigest)
     }
 
     /// Takes a fallback's answer. A hint counts, but its absence does not.
-    private func add(
-        _ answer: ReplicaAnswer, fromFallback member: MemberNumber, rule: TypeRule
-    ) -> Verdict {
-        if let index = asked.firstIndex(of: member) { asked.remove(at: index) }
+    private func add(_ answer: ReplicaAnswer, round: UInt64, fromFallback member: MemberNumber, rule: TypeRule) {
+        if answer.isOfAStore { self.round = min(self.round, round) }
         switch answer {
         case .object(var object) where !object.isEmpty:
             // Hints are stored without being settled.
             rule.settle(&object)
             merge(object, object.digest, rule: rule)
-        case .projection(var part):
+        case .projection(var part) where hasProjection:
             rule.settle(&part)
             merge(projection: part, rule: rule)
         default: return quorum.add(.failed, role: .fallback)
         }
         if !isDecided { responders.append(Responder(member: member, role: .fallback, answer: .value)) }
-        return quorum.add(.value, role: .fallback)
+        quorum.add(.value, role: .fallback)
     }
 
-    /// Picks the next fallback that can be asked, and waits for it; nil if none is left.
-    func nextFallback(where canBeAsked: (MemberNumber) -> Bool) -> MemberNumber? {
-        while nextFallback < fallbacks.count {
+    /// Picks the next of the plan's fallbacks that can be asked, and waits for it; nil if none is left.
+    func nextFallback(of fallbacks: [MemberNumber], where canBeAsked: (MemberNumber) -> Bool) -> MemberNumber? {
+        while isSloppy, nextFallback < fallbacks.count {
             let member = fallbacks[nextFallback]
             nextFallback += 1
             guard canBeAsked(member) else { continue }
             asked.append(member)
-            waiting += 1
             quorum.expectFallback()
             return member
         }
         return nil
     }
 
-    /// Whether the coordinator, as a fallback, reads its own hints.
-    private(set) var hasAskedItself = false
-
     func askItself(_ member: MemberNumber) {
         hasAskedItself = true
         asked.append(member)
-        waiting += 1
         quorum.expectFallback()
     }
 
@@ -328,61 +347,44 @@ final class ReadMachine {
     func decide() { isDecided = true }
 
     /// Stops waiting for the replicas that have not answered.
-    func giveUp() {
-        for index in standings.indices where standings[index] == .waiting { standings[index] = .failed }
-        asked = []
-        (waiting, leftOut) = (0, 0)
-    }
+    func giveUp() { (standings.waiting, asked) = (0, []) }
 
     /// Whether this replica has not answered yet.
     func isWaiting(for member: MemberNumber) -> Bool {
-        owners.firstIndex(of: member).map { standings[$0] == .waiting } ?? asked.contains(member)
+        owners.firstIndex(of: member).map { isWaiting(at: $0) } ?? asked.contains(member)
     }
+
+    func isWaiting(at place: Int) -> Bool { standings.waiting & .bit(place) != 0 }
 
     /// The replicas that lack part of the merged object. A replica that is ahead is never stale, because `merged` includes its object.
     ///
     /// Two replicas with lost records are left out: each would read all owners to restore its record, fail on the other, and repair that
     /// one. The list is empty if `merged` is a projection, or builds on the last read.
-    var stale: [MemberNumber] {
-        guard !merged.isEmpty, !isProjected, !buildsOnLastRead else { return [] }
-        return owners.indices.compactMap { index in
-            switch standings[index] {
-            case .holds(let held): held == mergedDigest ? nil : owners[index]
-            case .lacks: owners[index]
-            case .corrupt: standings.count { $0 == .corrupt } == 1 ? owners[index] : nil
-            case .leftOut, .waiting, .projects, .failed: nil
-            }
-        }
+    var stale: [MemberNumber] { owners(in: stalePlaces) }
+
+    private var stalePlaces: UInt32 {
+        guard !merged.context.isEmpty, !isProjected, !buildsOnLastRead else { return 0 }
+        let restorable = standings.corrupt & (standings.corrupt &- 1) == 0 ? standings.corrupt : 0
+        return standings.holding & ~standings.current | standings.lacking | restorable
     }
 
     /// Whether every other owner has said what it holds. Then `merged` is all that a lost replica can get back, and includes every write
     /// that it had acknowledged together with another owner.
     func isComplete(but member: MemberNumber) -> Bool {
-        owners.indices.allSatisfy { index in
-            switch standings[index] {
-            case .holds, .lacks: true
-            case .leftOut, .waiting, .projects, .corrupt, .failed: owners[index] == member
-            }
-        }
+        owners(in: standings.all & ~(standings.holding | standings.lacking)).allSatisfy { $0 == member }
     }
 
     /// Owners that have reported neither their object nor its loss.
-    var silent: [MemberNumber] {
-        owners.indices.filter { [.leftOut, .waiting, .failed].contains(standings[$0]) }.map { owners[$0] }
-    }
+    var silent: [MemberNumber] { owners(in: standings.leftOut | standings.waiting | standings.failed) }
 
     /// Whether other owners have answered, and all of them have confirmed the digest that they were sent.
-    var isConfirmed: Bool { confirmations > 0 && !answersDiffer && !someHaveNothing && !buildsOnLastRead }
+    var isConfirmed: Bool { hasConfirmation && !answersDiffer && !someHaveNothing && !buildsOnLastRead }
 
     /// Whether some owner is stale, or has lost the record.
-    var hasSomethingToRepair: Bool {
-        standings.contains { !isSettled($0) && $0 != .failed } && (isLostEverywhere || !stale.isEmpty)
-    }
+    var hasSomethingToRepair: Bool { isLostEverywhere || stalePlaces != 0 }
 
     /// Whether nobody has the key any more: some owner has lost its record, and all others say that they have none.
-    var isLostEverywhere: Bool {
-        standings.contains(.corrupt) && standings.allSatisfy { $0 == .corrupt || $0 == .lacks }
-    }
+    var isLostEverywhere: Bool { standings.corrupt != 0 && standings.corrupt | standings.lacking == standings.all }
 
     /// Why a failed read failed.
     func failure(timedOut: Bool) -> Failure {
@@ -394,12 +396,13 @@ final class ReadMachine {
     }
 
     private func merge(_ object: CausalObject, _ digest: UInt64, rule: TypeRule) {
-        confirm(by: object.context)
+        if !unconfirmed.isEmpty { confirm(by: object.context) }
         if isProjected {
             merge(projection: project(object, rule), rule: rule)
-        } else if merged.isEmpty {
+        } else if merged.context.isEmpty {
             // Owners have settled what they hold.
-            (merged, mergedDigest) = (object, digest)
+            merged = object
+            take(mergedDigest: digest)
         } else if mergedDigest != digest {
             settle(merged.merged(with: object), rule: rule)
         }
@@ -416,15 +419,20 @@ final class ReadMachine {
     }
 
     private func confirm(by context: VersionVector) {
-        if !unconfirmed.isEmpty { unconfirmed.removeAll(where: context.covers) }
+        unconfirmed.removeAll { context.covers($0) }
     }
 
     /// Takes the result of merging an answer that differed.
+    @inline(never)
     private func settle(_ both: consuming CausalObject, rule: TypeRule) {
         rule.settle(&both)
-        mergedDigest = both.digest(near: merged, whoseDigestIs: mergedDigest)
+        take(mergedDigest: both.digest(near: merged, whoseDigestIs: mergedDigest))
         merged = both
         answersDiffer = true
+    }
+
+    private func take(mergedDigest digest: UInt64) {
+        if exchange(&mergedDigest, with: digest) != digest { standings.current = 0 }
     }
 
     private func merge(projection part: CausalObject, rule: TypeRule) {

@@ -27,7 +27,7 @@ final class OrderedRequests: NodePart {
 
     /// Whether this node can order the command.
     func canHold(_ coordination: Coordination) -> Bool {
-        replica.service == .serving && coordination.plan.owners.contains(me) && !layout.isLost(me)
+        replica.service == .serving && coordination.plan.ownPlace != nil && !layout.isLost(me)
             && !replica.acceptors.isLost(coordination.plan.group) && !replica.disk.isBacklogged
     }
 
@@ -62,9 +62,10 @@ final class OrderedRequests: NodePart {
         let met = max(acceptors.count, asked.quorum)
         var receipt = requests.receipt(
             of: coordination, asked, met: met, metPrimary: met, metDurable: coordination.isWrite ? met : 0,
-            responders: acceptors.map {
-                Responder(member: $0, role: .primary, answer: coordination.isWrite ? .durable : .value)
-            },
+            responders: SmallList(
+                acceptors.lazy.map { [isWrite = coordination.isWrite] in
+                    Responder(member: $0, role: .primary, answer: isWrite ? .durable : .value)
+                }),
             written: reply.receipt.written, now)
         (receipt.epoch, receipt.position) = (layout.epoch, reply.receipt.position)
         receipt.expires = coordination.rule.deadline(of: object, at: now.wall)

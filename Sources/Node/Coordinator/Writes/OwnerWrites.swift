@@ -224,7 +224,7 @@ final class OwnerWrites: NodePart {
 
     /// The read before a write is decided.
     func readIsDecided(_ read: ReadForWrite, _ now: Now, _ effects: inout Effects) {
-        let (coordination, machine) = (read.coordination, read.machine)
+        let (coordination, machine) = (read.coordination, read.coordination.read)
         guard read.purpose == .catchUp else { return writeIfConditionHolds(coordination, machine, now, &effects) }
         let hasMajority = machine.quorum.verdict == .enough
         if hasMajority {

@@ -50,20 +50,13 @@ final class QuorumWrites: NodePart {
     ) {
         // Behind this event an owner would have something else than a read of this tick has found here.
         if write.digest != nil, peers.outbox.hasRead(of: coordination.key) { peers.sendAll(&effects) }
-        let (options, underWay) = (coordination.plan.options, coordination.plan.underWay)
-        let machine = WriteMachine(
-            owners: coordination.plan.owners, underWay: underWay,
-            fallbacks: coordination.plan.fallbacks, object: write.object,
-            event: write.event, round: round ?? view.rounds.current,
-            observed: coordination.request.operation.context ?? VersionVector(),
-            quorum: WriteQuorum(
-                asked: options.asked, durableOwnersOnly: options.durableOwnersOnly, uncounted: options.uncounted))
-        (coordination.asked, coordination.isFallback, coordination.phase) = (
-            now.monotonic, target != nil, .writing(machine)
-        )
-        if write.object.isExcerpt { machine.eventAlone = write.encoded }
+        let (machine, underWay) = (coordination.write, coordination.plan.underWay)
+        machine.begin(
+            write, coordination.plan, round: round ?? view.rounds.current,
+            observed: coordination.request.operation.context ?? VersionVector())
+        (coordination.asked, coordination.isFallback, coordination.phase) = (now.monotonic, target != nil, .writing)
         if let answer = write.answer { coordination.answer = answer }
-        requests.keyQueues.release(coordination.key, &coordination.turn)
+        requests.keyQueues.release(&coordination.turn)
         if let target {
             coordination.ranking.giveUp()
             machine.standIn(me, for: target)
@@ -77,7 +70,7 @@ final class QuorumWrites: NodePart {
         for place in machine.owners.indices where machine.owners[place] != me {
             let owner = machine.owners[place]
             if areAllQuick || view.isReachable(owner) {
-                send(store, to: owner, isSpared: preferred.spares(place), coordination)
+                send(&store, to: owner, isSpared: preferred.spares(place), coordination)
             }
             guard !areAllQuick, !view.isWell(owner), owner != target, coordination.plan.counts(place) else { continue }
             if write.digest != nil, hints.putOff(for: owner, of: coordination, now) {
@@ -90,7 +83,7 @@ final class QuorumWrites: NodePart {
             if successor == me {
                 events.append(.toItself(.store(store)))
             } else if view.isReachable(successor) {
-                send(store, to: successor, isSpared: preferred.sparesSuccessor, coordination)
+                send(&store, to: successor, isSpared: preferred.sparesSuccessor, coordination)
             } else {
                 machine.add(.failed, from: successor)
             }
@@ -113,12 +106,11 @@ final class QuorumWrites: NodePart {
 
     /// At an owner that the write does not count on it waits once: an update for its fsync, any other write for its message.
     @inline(__always)
-    private func send(_ store: Store, to member: MemberNumber, isSpared: Bool, _ coordination: Coordination) {
-        var store = store
+    private func send(_ store: inout Store, to member: MemberNumber, isSpared: Bool, _ coordination: Coordination) {
         store.isPatient = isSpared
         if isSpared, case .update = coordination.request.operation { store.mayPutOffFsync = true }
-        let mayWait = isSpared && !store.mayPutOffFsync
-        peers.outbox.add(store, for: member, mayWait: mayWait)
+        peers.outbox.add(store, for: member, mayWait: isSpared && !store.mayPutOffFsync)
+        (store.isPatient, store.mayPutOffFsync) = (false, false)
     }
 
     /// Sends the write again under the present layout and another id, and counts anew. The write keeps its dot.
@@ -130,17 +122,19 @@ final class QuorumWrites: NodePart {
         let write = AppliedWrite(
             machine.object, machine.event, encoded: machine.eventAlone ?? machine.object.encoded(),
             digest: machine.eventAlone == nil ? nil : machine.object.digest)
+        let hasLostOwnCopy = machine.hasLostOwnCopy
         spread(
             coordination, write, keptFor: coordination.isFallback ? machine.target(of: me) : nil, round: machine.round,
             now, &effects)
-        guard !coordination.isAnswered, case .writing(let renewed) = coordination.phase else { return }
-        if machine.hasLostOwnCopy { renewed.ownCopyIsLost(by: me) }
-        renewed.isAskedAgain = isSecondQuorum
+        guard !coordination.isAnswered, case .writing = coordination.phase else { return }
+        if hasLostOwnCopy { machine.ownCopyIsLost(by: me) }
+        machine.isAskedAgain = isSecondQuorum
     }
 
     /// Sends the whole object to an owner that has not answered. Once the write is answered, anti-entropy brings the object.
     private func sendWhole(_ coordination: Coordination, to member: MemberNumber, _ effects: inout Effects) {
-        guard !coordination.isAnswered, case .writing(let machine) = coordination.phase, machine.isWaiting(for: member),
+        let machine = coordination.write
+        guard !coordination.isAnswered, case .writing = coordination.phase, machine.isWaiting(for: member),
             hasWhole(machine, coordination, &effects)
         else { return }
         counters.wholesSent += 1
@@ -186,7 +180,7 @@ final class QuorumWrites: NodePart {
     ) {
         guard !coordination.plan.fallbacks.isEmpty, coordination.plan.counts(owner: owner),
             hasWhole(machine, coordination, &effects),
-            let member = machine.standIn(for: owner, where: { view.isWell($0) })
+            let member = machine.standIn(for: owner, of: coordination.plan.fallbacks, where: { view.isWell($0) })
         else { return }
         sendHint(to: member, for: owner, machine, coordination, now, &effects)
     }
@@ -271,7 +265,8 @@ final class QuorumWrites: NodePart {
         _ coordination: Coordination, by member: MemberNumber, _ answer: Responder.Answer, _ now: Now,
         _ effects: inout Effects
     ) {
-        guard case .writing(let machine) = coordination.phase else { return }
+        guard case .writing = coordination.phase else { return }
+        let machine = coordination.write
         if answer != .failed {
             peers.noteTime(.write, of: coordination, by: member, now)
         } else if machine.isWaiting(for: member), let owner = machine.target(of: member), owner != me,
@@ -280,11 +275,12 @@ final class QuorumWrites: NodePart {
             askFallback(for: owner, machine, coordination, now, &effects)
         }
         machine.add(answer, from: member)
+        let countedOn = machine.countedOn
         progress(coordination, machine, now, &effects)
-        guard answer == .failed, machine.countedOn != 0 else { return }
+        guard answer == .failed, countedOn != 0 else { return }
         // A spared owner is needed now. It gets the write before a fallback's answer can make reads miss it.
         peers.noteRefusal(by: member, now)
-        for (place, owner) in machine.owners.enumerated() where owner != me && machine.countedOn & 1 << place == 0 {
+        for (place, owner) in machine.owners.enumerated() where owner != me && countedOn & .bit(place) == 0 {
             sendWhole(coordination, to: owner, &effects)
         }
     }
@@ -292,10 +288,10 @@ final class QuorumWrites: NodePart {
     /// The own record of a key is lost. O(requests under way).
     func withdrawOwnCopies(of key: ObjectKey) {
         for id in requests.ids {
-            guard let coordination = requests[id], case .writing(let machine) = coordination.phase,
-                !coordination.isFallback, coordination.key == key
+            guard let coordination = requests[id], case .writing = coordination.phase, !coordination.isFallback,
+                coordination.key == key
             else { continue }
-            machine.ownCopyIsLost(by: me)
+            coordination.write.ownCopyIsLost(by: me)
         }
     }
 
@@ -303,7 +299,7 @@ final class QuorumWrites: NodePart {
         switch machine.quorum.verdict {
         case .waiting: break
         // What only one owner has acknowledged is lost with that owner's copy anyway.
-        case .enough where machine.quorum.primary > 1 && !machine.isAskedAgain && !machine.owners.contains(me):
+        case .enough where machine.quorum.primary > 1 && !machine.isAskedAgain && coordination.plan.ownPlace == nil:
             // A fallback's write does not follow the layout.
             if coordination.plan.epoch == layout.epoch {
                 return respread(coordination, machine, isSecondQuorum: true, now, &effects)
@@ -339,8 +335,7 @@ final class QuorumWrites: NodePart {
     /// Ends a write whose procedure has changed nothing. Like an unmet condition, that needs no other replica.
     func finish(_ coordination: Coordination, answering answer: ByteBuffer, _ now: Now, _ effects: inout Effects) {
         let receipt = requests.receipt(
-            of: coordination, coordination.plan.options.asked, met: 0, metPrimary: 0, metDurable: 0, responders: [],
-            written: nil, now)
+            of: coordination, coordination.plan.options.asked, met: 0, metPrimary: 0, metDurable: 0, written: nil, now)
         coordination.answer = answer
         requests.answer(coordination, .stored(context: VersionVector(), object: nil), receipt, &effects)
         requests.end(coordination)

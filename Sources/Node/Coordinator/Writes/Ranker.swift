@@ -23,11 +23,10 @@ final class Ranker: NodePart {
         let owner: MemberNumber
         /// The writes do not count on this owner, so the query may leave with the next message.
         let mayWait: Bool
-        var keys: [ContextQuery.Key] = []
-        var keyBytes = 0
+        var query: ContextQuery
 
         /// One frame has to hold the query.
-        var isFull: Bool { keys.count >= 1_024 || keyBytes >= 64 << 10 }
+        var isFull: Bool { query.rows.count >= 1_024 || query.rows.bytes.readableBytes >= 64 << 10 }
     }
 
     let view: ClusterView
@@ -49,8 +48,9 @@ final class Ranker: NodePart {
 
     /// Whether the write is to cover what a majority holds. A client that asks for a weaker quorum saves the round trip too.
     func wantsRank(_ coordination: Coordination) -> Bool {
+        guard coordination.isWrite else { return false }
         let asked = coordination.plan.options.asked
-        guard coordination.isWrite, coordination.target != .none, asked.most * 2 > asked.n,
+        guard coordination.target != .none, asked.most * 2 > asked.n,
             !coordination.plan.options.isOrdered
         else { return false }
         return coordination.plan.options.returnBody || coordination.plan.options.overwrites
@@ -94,10 +94,9 @@ final class Ranker: NodePart {
         coordination.ranking.stage = .asking
         let areAllQuick = peers.areQuick(owners, now)
         let preferred = peers.preferred(for: coordination.plan, handedOver: nil, areAllQuick: areAllQuick, now)
-        let key = ContextQuery.Key(
-            request: coordination.id, partition: coordination.plan.group.partition, key: coordination.key)
+        let key = coordination.key
         for place in owners.indices where owners[place] != me && (areAllQuick || view.isReachable(owners[place])) {
-            add(key, for: owners[place], mayWait: preferred.spares(place))
+            add(key, of: coordination, for: owners[place], mayWait: preferred.spares(place))
         }
         // A fallback stands in at once for an owner that is not well, so the write must not wait until `lookAt`.
         if !areAllQuick, canDoWithoutMajority(coordination) {
@@ -105,19 +104,21 @@ final class Ranker: NodePart {
         }
     }
 
-    private func add(_ key: ContextQuery.Key, for owner: MemberNumber, mayWait: Bool) {
+    private func add(_ key: ObjectKey, of coordination: Coordination, for owner: MemberNumber, mayWait: Bool) {
         let place =
             queries.indices.last { queries[$0].owner == owner && queries[$0].mayWait == mayWait && !queries[$0].isFull }
             ?? queries.count
-        if place == queries.count { queries.append(Query(owner: owner, mayWait: mayWait)) }
-        queries[place].keyBytes += key.key.bytes.readableBytes
-        queries[place].keys.append(key)
+        if place == queries.count {
+            let query = ContextQuery(epoch: layout.epoch, rows: KeyRows(capacity: 1 << 10))
+            queries.append(Query(owner: owner, mayWait: mayWait, query: query))
+        }
+        queries[place].query.append(key, in: coordination.plan.group, for: coordination.id)
     }
 
     func sendQueries(_ effects: inout Effects) {
         guard !queries.isEmpty else { return }
         for query in queries {
-            let message = Message.contextQuery(ContextQuery(epoch: layout.epoch, keys: query.keys))
+            let message = Message.contextQuery(ContextQuery(epoch: layout.epoch, rows: query.query.rows))
             effects.append(query.mayWait ? .sendPatiently(message, to: query.owner) : .send(message, to: query.owner))
         }
         queries.removeAll(keepingCapacity: true)
@@ -146,6 +147,9 @@ final class Ranker: NodePart {
         markReady(coordination)
     }
 
-    func markReady(_ coordination: Coordination) { ready.append(coordination.id) }
+    func markReady(_ coordination: Coordination) {
+        if ready.isEmpty { ready.reserveCapacity(Prefetch.keysAtOnce) }
+        ready.append(coordination.id)
+    }
     func takeReady() -> [UInt64] { ready.isEmpty ? [] : exchange(&ready, with: []) }
 }

@@ -6,29 +6,30 @@
 import CoterieCausality
 import CoterieNodeBase
 import CoteriePrimitives
+import CoterieReplica
 import CoterieWire
 import NIOCore
 
-/// The state of one write. It is a class because each answer changes it in place.
+/// The state of one write. A request has one machine, and hands it on to a later request.
 final class WriteMachine {
-    let owners: [MemberNumber]
+    private(set) var owners: [MemberNumber] = []
     /// The local object after the write. An excerpt gives way to a whole object, perhaps a later one, when that has to be sent.
-    var object: CausalObject
+    private(set) var object = CausalObject()
     /// The event as it was sent, while `object` is an excerpt.
     var eventAlone: ByteBuffer?
     /// The whole object is being read.
     var awaitsWhole = false
     /// The write's event; nil for an update that was already applied.
-    let event: Store.Event?
+    private(set) var event: Store.Event?
     /// The round in which the object left the store.
-    let round: UInt64
+    private(set) var round: UInt64 = 0
 
     /// The event's dots.
     var run: DotRun? { event?.run }
     /// The context that the client sent.
-    private let observed: VersionVector
-    private(set) var quorum: WriteQuorum
-    private(set) var responders: [Responder] = []
+    private var observed = VersionVector()
+    private(set) var quorum = WriteQuorum(asked: AskedQuorum())
+    private(set) var responders = SmallList<Responder>()
     /// One bit for each owner that has answered.
     private var answered: UInt32 = 0
     /// Whether the coordinator has lost the record that it wrote.
@@ -38,8 +39,7 @@ final class WriteMachine {
     /// See `PreferredReplicas`.
     var countedOn: UInt32 = 0
     private(set) var underWay: SlotInHandover?
-    /// The available fallbacks, in order; empty for a strict quorum.
-    private let fallbacks: [MemberNumber]
+    /// The index of the next fallback that may be asked.
     private var nextFallback = 0
     private(set) var standIns: [StandIn] = []
     /// One bit for each owner whose hint is put off (`HintPacing`).
@@ -48,6 +48,8 @@ final class WriteMachine {
     var awaitedForHosts: [MemberNumber] = []
     var late: [MemberNumber] = []
 
+    private var isInUse = false
+
     /// A fallback that is sent the write for an owner.
     struct StandIn: Equatable {
         let member: MemberNumber
@@ -55,19 +57,24 @@ final class WriteMachine {
         var hasAnswered = false
     }
 
-    init(
-        owners: [MemberNumber], underWay: SlotInHandover? = nil, fallbacks: [MemberNumber] = [], object: CausalObject,
-        event: Store.Event?, round: UInt64, observed: VersionVector = VersionVector(), quorum: WriteQuorum
-    ) {
-        self.owners = owners
-        self.underWay = underWay
-        self.fallbacks = fallbacks
-        self.object = object
-        self.event = event
-        self.round = round
-        self.observed = observed
-        self.quorum = quorum
-        responders.reserveCapacity(owners.count)
+    /// Forgets the last write, and lets go of its object.
+    func clear() {
+        guard isInUse else { return }
+        (isInUse, object, eventAlone, awaitsWhole, responders) = (false, CausalObject(), nil, false, SmallList())
+        (answered, hasLostOwnCopy, isAskedAgain, countedOn, nextFallback, putOff) = (0, false, false, 0, 0, 0)
+        if !standIns.isEmpty { standIns = [] }
+        if !awaitedForHosts.isEmpty || !late.isEmpty { (awaitedForHosts, late) = ([], []) }
+    }
+
+    @inline(__always)
+    func begin(_ write: AppliedWrite, _ plan: RequestPlan, round: UInt64, observed: VersionVector) {
+        clear()
+        (isInUse, owners, underWay, self.round) = (true, plan.owners, plan.underWay, round)
+        (object, event, self.observed) = (write.object, write.event, observed)
+        quorum = WriteQuorum(
+            asked: plan.options.asked, durableOwnersOnly: plan.options.durableOwnersOnly,
+            uncounted: plan.options.uncounted)
+        if write.object.isExcerpt { eventAlone = write.encoded }
     }
 
     /// The index of the slot that the member owns or takes over.
@@ -86,7 +93,7 @@ final class WriteMachine {
                 guard let both = underWay?.add(answer, from: member) else { return quorum.verdict }
                 answer = both
             }
-            answered |= 1 << index
+            answered |= .bit(index)
             responders.append(Responder(member: owners[index], role: .primary, answer: answer))
             return quorum.add(answer, role: .primary, at: index)
         }
@@ -111,7 +118,9 @@ final class WriteMachine {
     }
 
     /// Assigns the next fallback that can be asked to this owner; nil if none is left.
-    func standIn(for target: MemberNumber, where canBeAsked: (MemberNumber) -> Bool) -> MemberNumber? {
+    func standIn(for target: MemberNumber, of fallbacks: [MemberNumber], where canBeAsked: (MemberNumber) -> Bool)
+        -> MemberNumber?
+    {
         while nextFallback < fallbacks.count {
             let member = fallbacks[nextFallback]
             nextFallback += 1
@@ -169,7 +178,7 @@ final class WriteMachine {
 
     var contextForClient: VersionVector { object.context(forWriterOf: run, whoObserved: observed) }
 
-    func hasAnswered(_ place: Int) -> Bool { answered & 1 << place != 0 }
+    func hasAnswered(_ place: Int) -> Bool { answered & .bit(place) != 0 }
 
     func isWaiting(for member: MemberNumber) -> Bool {
         if let index = place(of: member) {

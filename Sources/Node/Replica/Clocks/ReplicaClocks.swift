@@ -107,14 +107,29 @@ public final class ReplicaClocks {
         lagging[group]?.unhandled(dots) ?? GroupClocks().unhandled(dots)
     }
 
-    /// The unhandled dots among `events`, followed by those among the object's `namedDots`.
+    /// The unhandled dots among `events`, followed by those among the object's `namedDots`; at most `ClockAnnotation.maxDots`.
     package func unhandled(_ events: [Dot], andNamedBy object: CausalObject, in group: Group) -> [Dot] {
+        let clock = clock(of: group)
         // A write usually brings one new event, and its object names no other. `events` is then returned without an allocation.
-        var isAsGiven = events.count == 1 && !hasHandled(events[0], in: group)
-        func look(at dot: Dot) { if isAsGiven, dot != events[0], !hasHandled(dot, in: group) { isAsGiven = false } }
+        var fresh = events.count == 1 && !clock.contains(events[0]) ? events : unhandled(events, in: group)
+        func look(at dot: Dot) {
+            guard dot != fresh.first, fresh.count < ClockAnnotation.maxDots, !clock.contains(dot), !fresh.contains(dot)
+            else { return }
+            fresh.append(dot)
+        }
+        if let dot = object.siblings.soleDot {
+            look(at: dot)
+        } else {
+            // Nearly all lie below the first gap of their replica.
+            var gapless: (replica: ReplicaID, end: UInt64)?
+            object.siblings.visit {
+                let dot = $0.dot
+                if gapless?.replica != dot.replica { gapless = (dot.replica, clock.base(of: dot.replica)) }
+                if dot.counter > gapless?.end ?? 0 { look(at: dot) }
+            }
+        }
         for place in 0 ..< object.context.count { look(at: object.context.dot(at: place)) }
-        if isAsGiven { object.siblings.visit { look(at: $0.dot) } }
-        return isAsGiven ? events : unhandled(events + object.namedDots, in: group)
+        return fresh
     }
 
     /// `[dot]`, reusing the last such array's storage if nobody else holds it.
@@ -214,7 +229,8 @@ public final class ReplicaClocks {
 
     /// A record of the group could not be read: its events are handled, and what they wrote may be gone.
     package func recordLost(in group: Group) { lossy[group] = lossy[group] ?? DotSet() }
-    package func hasLosses(in group: Group) -> Bool { lossy[group] != nil }
+    @inline(__always)
+    package func hasLosses(in group: Group) -> Bool { !lossy.isEmpty && lossy.keys.contains(group) }
 
     /// The metadata that records the group's losses, and the events taken back, for later incarnations. Apply it with or before whatever
     /// replaces a lost record; until then that record itself shows the loss. Apply it again after a record that brings such an event back.

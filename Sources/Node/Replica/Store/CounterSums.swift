@@ -16,13 +16,15 @@ package struct CounterSums {
     /// Beyond it all is forgotten. Most of it is shared with the cache of large objects.
     private static let mostBytes = 64 << 20
 
-    /// As `TypeRule.shown`.
+    /// As `TypeRule.show`.
     @inline(__always)
-    package mutating func shown(_ object: CausalObject, of key: ObjectKey, _ rule: TypeRule, at now: WallTime)
-        -> CausalObject
-    {
-        let isMeant = object.siblings.count >= Self.leastEntries && rule.name == ReplicatedCounter.name
-        return (isMeant ? summed(rule.unexpired(object, at: now), of: key) : nil) ?? rule.shown(object, at: now)
+    package mutating func show(
+        _ object: inout CausalObject, of key: @autoclosure () -> ObjectKey, _ rule: TypeRule, at now: WallTime
+    ) {
+        guard object.siblings.count >= Self.leastEntries, rule.name == ReplicatedCounter.name,
+            let sum = summed(rule.unexpired(object, at: now), of: key())
+        else { return rule.show(&object, at: now) }
+        object = sum
     }
 
     private mutating func summed(_ object: CausalObject, of key: ObjectKey) -> CausalObject? {

@@ -71,9 +71,7 @@ package final class IndexEntries: NodePart {
     private func entries(of object: CausalObject, _ key: ObjectKey) -> [IndexEntryKey] {
         // Not `flatMap`, which allocates also for no terms.
         var terms: [NamedValue] = []
-        for sibling in object.siblings {
-            for term in Content.indexes(in: sibling.payload) { terms.append(term) }
-        }
+        object.siblings.visit { for term in Content.indexes(in: $0.payload) { terms.append(term) } }
         guard !terms.isEmpty, layout.droppedType(of: key) == nil else { return [] }
         var (entries, seen, bytes) = ([IndexEntryKey](), Set<IndexEntryKey>(), 0)
         for entry in terms.lazy.map({ IndexEntryKey(key, $0) }) where seen.insert(entry).inserted {

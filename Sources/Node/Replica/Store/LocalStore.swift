@@ -45,7 +45,9 @@ package final class LocalStore: NodePart {
     private var pins = Pins()
     /// What the next inputs will look at, until it is prefetched.
     private var expected: [Access] = []
-    private var expectedKeys: [UInt8] = []
+    private var expectedKeys = ByteBuffer()
+    /// Kept for its memory.
+    private var expectedRows: [Access] = []
     /// The layout under which all keys of dropped bucket types were found empty (`Purge`).
     package var purgedEpoch: Epoch?
 
@@ -76,11 +78,19 @@ package final class LocalStore: NodePart {
     }
 
     /// For a read of some entries: an excerpt if the object lies in pages, and otherwise the whole.
-    package func load(_ part: CollectionPart?, _ group: Group, _ key: ObjectKey, _ effects: inout Effects)
-        -> LocalObject
-    {
-        guard let part, hasSoundPages(group, key) else { return load(group, key, &effects) }
-        return interpret(engine.excerpt(part.hashes, group, key.bytes), key, &effects)
+    /// - Parameter digest: is set to the object's, if that is cached.
+    @inline(__always)
+    package func load(
+        _ part: CollectionPart?, _ group: Group, _ key: ObjectKey, digest: inout UInt64?, _ effects: inout Effects
+    ) -> LocalObject {
+        if let part, hasSoundPages(group, key) {
+            return interpret(engine.excerpt(part.hashes, group, key.bytes), key, &effects)
+        }
+        guard !engine.isKnown(group, key.bytes), let cached = engine.cached(group, key.bytes) else {
+            return load(group, key, &effects)
+        }
+        digest = cached.digest
+        return interpret(.found(cached.bytes), key, &effects)
     }
 
     /// One lost page makes the whole object lost, so its other pages must not be used.
@@ -494,20 +504,43 @@ package final class LocalStore: NodePart {
     /// Advice: a request for this key is about to come.
     package func expect(_ key: UnsafeRawBufferPointer, in group: Group, isWrite: Bool) {
         if isWrite { clocks.prefetch(group) }
-        let start = expectedKeys.count
-        expectedKeys.append(contentsOf: key)
-        expected.append(Access(group, start ..< expectedKeys.count, isWrite: isWrite))
+        let start = expectedKeys.writerIndex
+        expectedKeys.write(atMost: key.count) { $0.raw(key) }
+        expected.append(Access(group, start ..< start + key.count, isWrite: isWrite))
     }
 
     /// Asks for the memory of all expected keys side by side, and forgets them.
     package func prefetch() {
         guard !expected.isEmpty else { return }
-        // A single read has nothing to do meanwhile.
-        if expected.count > 1 || expected[0].isWrite {
-            expectedKeys.withUnsafeBytes { engine.prefetch(expected, in: $0) }
-        }
+        prefetch(expected, in: expectedKeys)
         expected.removeAll(keepingCapacity: true)
-        expectedKeys.removeAll(keepingCapacity: true)
+        expectedKeys.clear()
+    }
+
+    /// Goes through the rows of a batch, which may have too many for the caches: a few are prefetched at a time.
+    @inline(__always)
+    package func visit(_ rows: KeyRows, isWrite: Bool, _ body: (KeyRow) -> Void) {
+        var next = rows.makeIterator()
+        for place in 0 ..< rows.count {
+            if place.isMultiple(of: Prefetch.keysAtOnce) { prefetch(next, of: rows, isWrite: isWrite) }
+            if let row = next.next() { body(row) }
+        }
+    }
+
+    private func prefetch(_ next: KeyRows.Iterator, of rows: KeyRows, isWrite: Bool) {
+        var next = next
+        while expectedRows.count < Prefetch.keysAtOnce, let row = next.next() {
+            if isWrite { clocks.prefetch(row.group) }
+            expectedRows.append(Access(row.group, row.key, isWrite: isWrite))
+        }
+        prefetch(expectedRows, in: rows.bytes)
+        expectedRows.removeAll(keepingCapacity: true)
+    }
+
+    private func prefetch(_ accesses: [Access], in keys: ByteBuffer) {
+        // A single read has nothing to do meanwhile.
+        guard accesses.count > 1 || accesses.first?.isWrite == true else { return }
+        keys.withUnsafeReadableBytes { engine.prefetch(accesses, in: $0) }
     }
 }
 

@@ -163,8 +163,9 @@ extension ObjectStore {
     private func assembled(_ reading: ReadingsOfParts.Reading) -> ReadResult {
         if reading.numbers.isEmpty, reading.hashes == nil { return reading.parts[0] ?? .absent }
         do throws(RecordFault) {
-            let (first, others) = try reading.records()
+            var (first, others) = try reading.records()
             if let hashes = reading.hashes { return .found(Excerpt.encoded(hashes, head: first, pages: others)) }
+            (first, others) = (first.detached, others.map { ($0.number, $0.bytes.detached) })
             let whole: KnownObject
             if let head = StoredHead(decoding: first) {
                 let records = PagedRecords(head, others)

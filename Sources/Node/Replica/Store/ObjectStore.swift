@@ -30,6 +30,7 @@ final class ObjectStore {
     private var checked: Set<KnownObjects.Place> = []
     var readings = ReadingsOfParts()
     let pages: PageStore
+    private var copies = Arena()
     /// Objects in which an excerpt has met a crowded page. They are loaded whole next, and then leave their pages.
     private var crowded: Set<KnownObjects.Place> = []
 
@@ -52,6 +53,9 @@ final class ObjectStore {
 
     /// Entries count as at least this many bytes, because the time to process an object grows with their number, however short they are.
     private static let leastEntryBytes = 32
+
+    @inline(__always)
+    func isKnown(_ group: Group, _ key: ByteBuffer) -> Bool { !known.isEmpty && known[group, key] != nil }
 
     /// The stored state of a large object, if it is cached.
     @inline(__always)
@@ -117,6 +121,33 @@ final class ObjectStore {
         return (found.baseBytes + found.patchBytes) / (isWhole ? 1 : max(1, found.object.siblings.count))
     }
 
+    /// The bytes and the digest of an object that is one record, if the engine has that record in memory.
+    @inline(__always)
+    func cached(_ group: Group, _ key: ByteBuffer) -> (bytes: ByteBuffer, digest: UInt64)? {
+        var found: (bytes: ByteBuffer, digest: UInt64)?
+        withCachedObject(group, key) { found = (copies.copy($0), $1) }
+        return found
+    }
+
+    /// The digest alone.
+    func cachedDigest(_ group: Group, _ key: ByteBuffer) -> UInt64? {
+        var found: UInt64?
+        withCachedObject(group, key) { found = $1 }
+        return found
+    }
+
+    /// The first reader works out a digest that the writer has left out.
+    @inline(__always)
+    private func withCachedObject(_ group: Group, _ key: ByteBuffer, _ body: (UnsafeRawBufferPointer, UInt64) -> Void) {
+        guard !hasPatches(group, key) else { return }
+        key.withUnsafeReadableBytes { key in
+            _ = engine.withCached(group, key) { bytes, digest in
+                if digest == 0 { digest = (try? CausalObject.digest(ofEncoded: copies.copy(bytes))) ?? 0 }
+                if digest != 0 { body(bytes, digest) }
+            }
+        }
+    }
+
     /// See `find`.
     enum Found {
         case known(CausalObject, digest: UInt64)
@@ -152,10 +183,10 @@ final class ObjectStore {
         order: () -> (any HashOrdered.Type)?
     ) throws(StorageFailure) {
         guard isLarge(object) else {
-            switch encoded {
-            case let encoded?: return try put(encoded, note: note, with: entries, group, key)
-            case nil: return try put(object.encoded(), note: note, with: entries, group, key)
-            }
+            // A digest takes a hash for each entry, and an object of several entries may well be written again before it is read.
+            let digest = object.siblings.count > 1 ? 0 : object.digest
+            return try put(
+                encoded ?? object.encoded(in: &copies), note: note, digest: digest, with: entries, group, key)
         }
         let (order, before) = (order(), known[group, key])
         if let before, let order, before.paged != nil {
@@ -167,7 +198,7 @@ final class ObjectStore {
         }
         if let order, try putInPages(object, note, group, key, order) { return }
         let whole = encoded ?? object.encoded()
-        try put(whole, note: note, with: entries, group, key)
+        try put(whole, note: note, digest: 0, with: entries, group, key)
         guard let kept = try? CausalObject(decoding: whole.detached) else { return }
         let stored = KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes)
         stored.isCrowded = order != nil
@@ -271,7 +302,7 @@ final class ObjectStore {
         encoded = StoredPatch.encoded(encoded, making: digest)
         let number = replaced.first?.number ?? (stored.patches.last?.number ?? 0) + 1
         if replaced.isEmpty, entries.isEmpty {
-            try engine.put(encoded, note: note, patches, PatchKey.key(key, number))
+            try engine.put(encoded, note: note, digest: 0, patches, PatchKey.key(key, number))
         } else {
             let put = Change(group: patches, key: PatchKey.key(key, number), action: .put(encoded), note: note)
             let removals = replaced.dropFirst().map {
@@ -318,6 +349,11 @@ final class ObjectStore {
         Self.patches(of: group, in: engine).map { numbers(of: key, in: $0) } ?? []
     }
 
+    @inline(__always)
+    private func hasPatches(_ group: Group, _ key: ByteBuffer) -> Bool {
+        Self.patches(of: group, in: engine).map { pages.hasSubKeys(key, in: $0) } ?? false
+    }
+
     /// Where a group's patches are; nil where it has none.
     static func patches(of group: Group, in engine: any StorageEngine) -> Group? {
         PatchKey.group(of: group).flatMap { engine.count(in: $0) > 0 ? $0 : nil }
@@ -358,20 +394,25 @@ extension ObjectStore: StorageEngine {
         for change in batch.changes { replaced(change.group, change.key) }
     }
 
-    func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
-        try put(value, note: note, with: [], group, key)
-    }
-
-    private func put(_ value: ByteBuffer, note: ByteBuffer, with entries: [Change], _ group: Group, _ key: ByteBuffer)
+    func put(_ value: ByteBuffer, note: ByteBuffer, digest: UInt64, _ group: Group, _ key: ByteBuffer)
         throws(StorageFailure)
     {
-        guard entries.isEmpty, patchNumbers(group, key).isEmpty else {
+        try put(value, note: note, digest: digest, with: [], group, key)
+    }
+
+    private func put(
+        _ value: ByteBuffer, note: ByteBuffer, digest: UInt64, with entries: [Change], _ group: Group, _ key: ByteBuffer
+    )
+        throws(StorageFailure)
+    {
+        guard entries.isEmpty, !hasPatches(group, key) else {
             return try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)] + entries))
         }
-        try engine.put(value, note: note, group, key)
+        try engine.put(value, note: note, digest: digest, group, key)
         replaced(group, key)
     }
 
+    @inline(__always)
     private func replaced(_ group: Group, _ key: ByteBuffer) {
         if !known.isEmpty { forget(group, key) }
         if !crowded.isEmpty { crowded.remove(KnownObjects.Place(group: group, key: key)) }
@@ -380,8 +421,8 @@ extension ObjectStore: StorageEngine {
 
     /// An object with its patches, or any other record.
     func get(_ group: Group, _ key: ByteBuffer) -> ReadResult {
+        guard hasPatches(group, key) else { return engine.get(group, key) }
         let numbers = patchNumbers(group, key)
-        if numbers.isEmpty { return engine.get(group, key) }
         guard let known = known[group, key] else { return read(group, key, numbers) { engine.get($0, $1) } }
         return read(group, key, numbers, unless: known) ?? .found(known.object.encoded())
     }

@@ -11,7 +11,7 @@ final class PageStore {
     private let engine: any StorageEngine
     /// A page is split when it has more.
     let pageBytes: Int
-    private var soughtKeys = ReusedBuffer()
+    private var soughtKeys = Arena()
 
     init(engine: any StorageEngine, pageBytes: Int) { (self.engine, self.pageBytes) = (engine, pageBytes) }
 
@@ -26,6 +26,8 @@ final class PageStore {
         ObjectStore.patches(of: group, in: engine).map { number(from: PagedRecords.lastNumber, of: key, in: $0) != nil }
             ?? false
     }
+
+    func hasSubKeys(_ key: ByteBuffer, in pages: Group) -> Bool { number(from: 1, of: key, in: pages) != nil }
 
     private func number(from least: UInt32, of key: ByteBuffer, in pages: Group) -> UInt32? {
         engine.keys(in: pages, from: sought(key, least), limit: 1).first.flatMap {

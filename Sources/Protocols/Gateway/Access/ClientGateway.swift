@@ -33,20 +33,23 @@ public final class ClientGateway: Sendable {
     @discardableResult
     public func perform(
         _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
-    ) -> Bool {
+    ) -> Bool { perform(request, from: client, .closure(done)) }
+
+    @discardableResult
+    public func perform(_ request: consuming ClientRequest, from client: ClientFlow?, _ done: consuming ReplyHandler)
+        -> Bool
+    {
         if request.options.procedure != nil { return run(request, from: client, done) }
         guard let denial = session.denial(of: Action(request)) else { return node.perform(request, from: client, done) }
-        deny(reply(denial), done)
+        deny(reply(denial)) { [done = consume done] in done($0) }
         return false
     }
 
     /// A procedure decides as it runs which keys it uses. So it takes the user's rights along, and is checked there.
-    private func run(
-        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
-    ) -> Bool {
+    private func run(_ request: consuming ClientRequest, from client: ClientFlow?, _ done: ReplyHandler) -> Bool {
         let (type, bucket) = (request.key.type, request.key.bucket)
         if let denial = session.denial(of: .browse(Scope(type: type, bucket: bucket))) {
-            deny(reply(denial), done)
+            deny(reply(denial)) { done($0) }
             return false
         }
         request.options.procedure?.rights = session.rights.prefixes(type: type, bucket: bucket)

@@ -52,7 +52,11 @@ package final class Keyspace {
         return records.terms.occasion.now
     }
 
-    func key(_ name: ByteBuffer) -> ObjectKey { ObjectKey(in: bucket, key: name) }
+    /// Most commands have one key, which is at hand.
+    func key(_ name: ByteBuffer) -> ObjectKey {
+        records.terms.home.hasKey(name, behind: bucket.readableBytes)
+            ? records.terms.home : ObjectKey(in: bucket, key: name)
+    }
 
     func head(_ name: ByteBuffer) throws(RESPError) -> Head {
         try close(name)

@@ -85,14 +85,14 @@ extension RESPClient {
         let key = database.key(arguments[1])
         return .ask(requests.reading(key)) { (reply) throws(RESPError) in
             let context = CausalContext(try Requests.object(reply).context, of: key)
-            return .answer(.array([try self.requests.string(in: reply), .string(context.text)]))
+            return .answer(.array([try self.requests.answer(in: reply, isWrite: false), .string(context.text)]))
         }
     }
 
     /// With the context of an earlier read: only where nothing was written since.
     func putWithContext(_ arguments: Arguments) throws(RESPError) -> Step {
         let (key, value) = (database.key(arguments[1]), arguments[2])
-        guard arguments.count > 3 else { return requests.set(key, value) }
+        guard arguments.count > 3 else { return requests.write(.assign(value), to: key, bytes: value.readableBytes) }
         guard arguments.count == 5, arguments.word(3) == "CONTEXT" else { throw .syntax }
         let context: VersionVector
         do throws(ContextError) {

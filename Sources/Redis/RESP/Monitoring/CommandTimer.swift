@@ -23,13 +23,11 @@ struct CommandTimer: ~Copyable {
     private var running = UniqueDeque<Timed?>()
     private var first: Ticket = 0
 
-    /// Returns the ticket.
     @inline(__always)
-    mutating func begin(_ timed: consuming Timed, _ ticket: Ticket) -> Ticket {
+    mutating func begin(_ timed: consuming Timed, _ ticket: Ticket) {
         if running.isEmpty { first = ticket }
         while running.count < Int(ticket - first) { running.append(nil) }
         running.append(timed)
-        return ticket
     }
 
     @inline(__always)

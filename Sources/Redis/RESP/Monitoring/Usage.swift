@@ -66,17 +66,3 @@ final class Usage: Sendable {
         }
     }
 }
-
-/// Counts what a connection sends, before any encryption.
-final class SentBytesCounter: ChannelOutboundHandler {
-    typealias OutboundIn = ByteBuffer
-
-    private let usage: Usage
-
-    init(_ usage: Usage) { self.usage = usage }
-
-    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        usage.sentBytes.add(unwrapOutboundIn(data).readableBytes, ordering: .relaxed)
-        context.write(data, promise: promise)
-    }
-}

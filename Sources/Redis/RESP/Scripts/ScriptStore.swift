@@ -36,7 +36,7 @@ struct ScriptStore: Sendable {
         let flushes = client.loop.scripts.flushes
         perform(client.requests.reading(key(name)), until: deadline) { reply in
             let value: RESPValue
-            do throws(RESPError) { value = try client.requests.string(in: reply) } catch {
+            do throws(RESPError) { value = try client.requests.answer(in: reply, isWrite: false) } catch {
                 return done(.failure(error))
             }
             // Other protocols can write this bucket too.

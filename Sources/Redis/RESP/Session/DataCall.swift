@@ -30,7 +30,8 @@ struct DataCall: Sendable {
         (self.command, self.arguments, self.client, places) = (
             command, arguments, client, command.keys.places(in: arguments)
         )
-        keys = KeyList(places.map { client.database.key(arguments[$0]) }).keys
+        let mayBlock = command.timeout != nil
+        keys = KeyList(places.map { mayBlock ? client.database.key(arguments[$0]) : client.key(arguments[$0]) }).keys
     }
 
     var requests: Requests { client.requests }

@@ -18,6 +18,8 @@ final class LoopState: @unchecked Sendable {
     let waitingRoom = WaitingRoom()
     let subscriberLimits: Subscriber.Limits
     var latestWrites = LatestWrites()
+    /// For the keys and the short values of commands.
+    var arena = Arena()
     /// The node's own number, once it answers broadcasts.
     var member: MemberNumber?
     /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.

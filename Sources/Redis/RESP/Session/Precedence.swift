@@ -33,7 +33,7 @@ struct Precedence {
         }
         isPublish = command.publishes
         let (database, places) = (client.database, command.keys.places(in: arguments))
-        let marks = places.map { KeyMark(database.key(arguments[$0])) }
+        let marks = places.map { KeyMark(client.key(arguments[$0])) }
         reach =
             switch marks.count {
             case 0: .nothing
@@ -50,6 +50,7 @@ struct Precedence {
         var footprint = Footprint(
             command.group, command.keys, isWrite: command.isWrite, route: route,
             key: marks.count == 1 ? marks[0] : nil, slot: database.slot(of: arguments[first]))
+        if places.count > 2 { footprint.otherSlots.reserveCapacity(min(places.count, 64)) }
         for place in places.dropFirst() { footprint.otherSlots.insert(database.slot(of: arguments[place])) }
         self.footprint = footprint
     }

@@ -24,17 +24,20 @@ extension RESPClient {
         return perform(request, from: flow, pause: .milliseconds(1), done)
     }
 
+    func noteWrite(_ reply: ClientReply, in partition: @autoclosure () -> PartitionIndex) {
+        guard case .stored = reply.result, let written = reply.receipt.written else { return }
+        let partition = partition()
+        writes.note(reply.receipt, in: partition)
+        loop.latestWrites.note(written, in: partition)
+    }
+
     /// - Parameter pause: before the next try.
     private func perform(
         _ request: ClientRequest, from flow: ClientFlow?, pause: TimeAmount,
         _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
         node.perform(request, from: flow) { [self] reply in
-            if case .stored = reply.result, let written = reply.receipt.written {
-                let partition = node.layout.partition(for: request.key)
-                writes.note(reply.receipt, in: partition)
-                loop.latestWrites.note(written, in: partition)
-            }
+            noteWrite(reply, in: node.layout.partition(for: request.key))
             guard let answer = reply.answer, answer == RedisRunner.busy, let eventLoop else { return done(reply) }
             let left = (request.options.timeLimit ?? timeLimit) - reply.receipt.duration
             let deadline = eventLoop.now + left.timeAmount

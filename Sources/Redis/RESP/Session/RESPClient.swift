@@ -49,7 +49,8 @@ final class RESPClient: @unchecked Sendable {
     var isClusterClient = false
     /// The partitions that the listing in progress covers; nil: all.
     var share: [Range<Int>]?
-    weak var connection: PipelinedSession?
+    /// Also after its end. A weak reference would slow down each use of the session.
+    var connection: PipelinedSession?
     /// That of the connection, also after its end.
     var eventLoop: (any EventLoop)?
 
@@ -66,6 +67,11 @@ final class RESPClient: @unchecked Sendable {
         var options = RequestOptions()
         options.timeLimit = timeout
         (self.options, defaultOptions) = (options, options)
+    }
+
+    /// A key of the chosen database that is not kept for long.
+    func key(_ name: ByteBuffer) -> ObjectKey {
+        name.withUnsafeReadableBytes { ObjectKey(in: database.bucket, key: $0, &loop.arena) }
     }
 
     /// Each command draws its seed, and the system's generator would take a system call for that.

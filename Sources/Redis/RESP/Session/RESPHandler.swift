@@ -5,6 +5,7 @@ import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTransport
 import CoterieWire
@@ -23,6 +24,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         var ordering = Precedence.Ordering.never
         /// Each part of the answer is a push frame.
         var isConfirmation = false
+        /// Nil unless it is a `SET` without options.
+        var partition: PartitionIndex?
     }
 
     let session: PipelinedSession
@@ -42,8 +45,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     private var isOrderingOff = false
     /// The ticket that follows that of the last `PUBLISH`.
     private var behindPublish: Ticket?
-    /// What a GET makes of its reply: made once, not for each.
-    private let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
+    /// Takes the replies to all `GET`s and `SET`s without options. Nil once the connection has ended, which breaks the cycle.
+    private var whenReplied: (@Sendable (ClientReply, Ticket) -> Void)?
     private var order = SlotOrder<KeyMark>()
     private var stall = Stall()
     private var timer = CommandTimer()
@@ -56,11 +59,12 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         session = PipelinedSession(settings: rules, roster: roster, held: held, logger: logger)
         self.client = client
         access = client.node.session
-        answerString = { (reply) throws(RESPError) in .answer(try client.requests.string(in: reply)) }
+
         reader = CommandReader(maxBytes: settings.maxCommandBytes, maxArguments: settings.maxArguments)
         longestAnswer = min(held.limit, Int(UInt32.max) / 2)
         answers = AnswerQueue(hold: session.hold, maxPipelined: settings.maxPipelined)
         session.handler = self
+        whenReplied = { self.replied($0, to: $1) }
         (client.connection, client.eventLoop) = (session, roster.eventLoop)
     }
 
@@ -78,6 +82,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     }
 
     func connectionEnded() {
+        whenReplied = nil
         client.waiter?.end()
         client.copyWait?.interrupt()
         client.subscriber?.end()
@@ -118,12 +123,15 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 begin(command, arguments, precedence)
             case .get(let key):
                 guard let ticket = ticket(for: key, .read) else { return ahead.prepend(.get(key)) }
-                perform(.ask(client.requests.reading(key), then: answerString), timer.begin(.get(key), ticket))
+                timer.begin(.get(key), ticket)
+                askPlainly(.get, of: key, ticket)
                 if slice.isOver(lookingEvery: 4) { return session.rest() }
                 continue
-            case .set(let key, let value):
-                guard let ticket = ticket(for: key, .plainSet) else { return ahead.prepend(.set(key, value)) }
-                perform(client.requests.set(key, value), timer.begin(.set(key), ticket))
+            case .set(let key, let operation):
+                guard let ticket = ticket(for: key, .plainSet) else { return ahead.prepend(.set(key, operation)) }
+                timer.begin(.set(key), ticket)
+                answers[ticket].partition = client.node.layout.partition(for: key)
+                askPlainly(.update(operation, context: nil, id: nil), of: key, ticket)
                 if slice.isOver(lookingEvery: 8) { return session.rest() }
                 continue
             }
@@ -142,6 +150,31 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         client.lastCommand = kind == .read ? "GET" : "SET"
         order.begin(footprint, answers.nextTicket)
         return ticket(for: reach)
+    }
+
+    @inline(__always)
+    private func askPlainly(_ operation: Operation, of key: ObjectKey, _ ticket: Ticket) {
+        guard let whenReplied else { return }
+        var options = client.options
+        options.timeLimit = answers[ticket].timeLeft
+        let request = ClientRequest(key: key, operation: operation, options: options)
+        if client.node.perform(request, from: session.hold.flow, .ticket(ticket, whenReplied)) { release(ticket) }
+    }
+
+    /// Answers a `GET` or a `SET`.
+    private func replied(_ reply: ClientReply, to ticket: Ticket) {
+        note(reply)
+        let partition = answers[ticket].partition
+        if let partition { client.noteWrite(reply, in: partition) }
+        guard session.isOpen else { return }
+        let value: RESPValue
+        do throws(RESPError) {
+            value = try client.requests.answer(in: reply, isWrite: partition != nil)
+        } catch {
+            value = .error(error)
+        }
+        answer(ticket, value, mayWrite: true)
+        session.scheduleTurn()
     }
 
     private func admits(_ precedence: Precedence) -> Bool {
@@ -165,7 +198,9 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             step = .answer(.error(error))
         }
         // HELLO is answered in the version that it has chosen.
-        perform(step, timer.begin(timed, ticket(for: precedence.reach, bytes: arguments.bytes, precedence.ordering)))
+        let ticket = ticket(for: precedence.reach, bytes: arguments.bytes, precedence.ordering)
+        timer.begin(timed, ticket)
+        perform(step, ticket)
         if precedence.isPublish { behindPublish = answers.nextTicket }
         let growth = client.transaction.bytes - exchange(&transactionBytes, with: client.transaction.bytes)
         if growth != 0, session.isOpen, !session.hold.addResults(growth) { session.closeOverBudget() }
@@ -185,7 +220,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
         while ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
-            if !client.transaction.isOpen, !isListening, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead)
+            if !client.transaction.isOpen, !isListening,
+                reader.nextUsual(atMost: Self.longestCopiedCommand, { readAhead($0, $1) })
             {
                 continue
             }
@@ -198,8 +234,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                     break
                 }
                 let command = Command.named(words[0])
-                if let command, command.keys == .first, words.count > 1, !client.transaction.isOpen {
-                    session.roster.expect(client.database.key(words[1]), isWrite: command.isWrite)
+                if let command, command.isWrite, command.keys == .first, words.count > 1, !client.transaction.isOpen {
+                    session.roster.expect(write: client.key(words[1]))
                 }
                 if let command, !command.words.contains(words.count) { client.statistics.usage.reject(command) }
                 ahead.append(Turn(words, as: command))
@@ -214,9 +250,13 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     /// A `GET`, or with a value a `SET`.
     @inline(__always)
     private func readAhead(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer?) {
-        let key = ObjectKey(in: client.database.bucket, key: name)
-        session.roster.expect(key, isWrite: value != nil)
-        if let value { ahead.append(.set(key, ByteBuffer(copying: value))) } else { ahead.append(.get(key)) }
+        let key = ObjectKey(in: client.database.bucket, key: name, &client.loop.arena)
+        guard let value else { return ahead.append(.get(key)) }
+        session.roster.expect(write: key)
+        let operation = client.loop.arena.next(atMost: RedisOperation.mostBytesBesideValue + value.count) {
+            RedisOperation.write(assigning: value, into: &$0)
+        }
+        ahead.append(.set(key, operation))
     }
 
     /// A longer value stays in the receive buffer instead of being copied.
@@ -252,8 +292,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             answer(ticket, .array(frames.map(RESPValue.array)))
         case .write(let request, let then): if ask(request, ticket, then) { release(ticket) }
         case .askAll(let requests, let then):
-            for request in requests.prefix(Prefetch.keysAtOnce) {
-                session.roster.expect(request.key, isWrite: request.operation.isWrite)
+            for request in requests.prefix(Prefetch.keysAtOnce) where request.operation.isWrite {
+                session.roster.expect(write: request.key)
             }
             session.roster.announce()
             ask(Gathering(requests, hold: session.hold, limit: longestAnswer), ticket, then)
@@ -344,16 +384,23 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
 
     // MARK: Answering
 
-    private func answer(_ ticket: Ticket, _ value: RESPValue) {
+    /// - Parameter mayWrite: a turn follows, so a short answer whose turn it is need not be queued.
+    private func answer(_ ticket: Ticket, _ value: RESPValue, mayWrite: Bool = false) {
         timer.end(ticket, with: value, of: client, now: now)
         order.end(ticket)
         let length = value.length
         if length > longestAnswer { return answer(ticket, Self.tooLong) }
+        let version = answers[ticket].version
+        if mayWrite, session.takesAtOnce(length), answers.pass(ticket, bytes: length) {
+            return session.output.write(value, version)
+        }
         if !answers.answer(ticket, value, bytes: length) { session.closeOverBudget() }
     }
 
+    func willSend(bytes: Int) { client.statistics.usage.sentBytes.add(bytes, ordering: .relaxed) }
+
     func writeAnswers() -> Bool {
-        guard answers.isReady else { return false }
+        guard answers.isReady || answers.hasTaken else { return false }
         while let (value, command) = answers.next() {
             if command.isConfirmation, case .array(let frames) = value {
                 for case .array(let parts) in frames { session.write(ByteBuffer(push: parts, command.version)) }

@@ -157,14 +157,17 @@ struct Requests: Sendable {
 
     // MARK: The two commonest commands, which the connection reads without making words of them
 
+    /// What a `GET` or a `SET` makes of its reply.
     @inline(__always)
-    func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step {
-        write(.assign(value), to: key, bytes: value.readableBytes)
+    func answer(in reply: ClientReply, isWrite: Bool) throws(RESPError) -> RESPValue {
+        switch reply.result {
+        case .object(let object): try string(of: object)
+        case .stored: .ok
+        case .failed(let failure): throw RESPError(failure, isWrite: isWrite)
+        }
     }
 
-    /// What a `GET` makes of its reply.
-    func string(in reply: ClientReply) throws(RESPError) -> RESPValue {
-        let object = try Self.object(reply)
+    private func string(of object: CausalObject) throws(RESPError) -> RESPValue {
         if object.siblings.isEmpty { return .null }
         if client.node.isClockAgreed, let value = RedisUnion.plainString(of: object, at: client.node.now) {
             return .bulk(value)

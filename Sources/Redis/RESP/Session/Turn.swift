@@ -8,7 +8,7 @@ import NIOCore
 enum Turn: ~Copyable {
     case command(Command, Arguments)
     case get(ObjectKey)
-    /// Of a short value, without options.
+    /// Without options, and with the encoded assignment of a short value.
     case set(ObjectKey, ByteBuffer)
     /// It is answered with this.
     case answer(RESPValue)

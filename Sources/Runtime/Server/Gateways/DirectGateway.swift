@@ -28,13 +28,13 @@ final class DirectGateway: NodeGateway {
     var isClockAgreed: Bool { core.isClockAgreed }
 
     func perform(
-        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: consuming ReplyHandler
     ) -> Bool {
         core.ask(request, from: client, speaking: speaking, done)
     }
 
-    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { core.expect(key, isWrite: isWrite) }
-    func prefetch() { core.prefetch() }
+    func expect(write key: UnsafeRawBufferPointer) { core.machine.expect(key, isWrite: true) }
+    func prefetch() { core.machine.prefetch() }
 
     func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (BucketProperties) -> Void) {
         done(core.effectiveProperties(bucket: bucket, of: type))

@@ -42,8 +42,9 @@ final class HTTPGateway: AdminGateway {
 
     /// The request's span is a child of `ServiceContext.current`.
     func perform(
-        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: consuming ReplyHandler
     ) -> Bool {
+        let done = consume done
         let context = ServiceContext.current
         // The node reads its users through this gateway too.
         let speaking: ClientProtocol? = request.key == Accounts.key ? nil : .http

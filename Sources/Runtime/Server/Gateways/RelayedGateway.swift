@@ -14,14 +14,12 @@ final class RelayedGateway: NodeGateway {
     private struct Question: Parcel {
         let request: ClientRequest
         let client: ClientFlow?
-        let done: @Sendable (ClientReply) -> Void
+        let done: ReplyHandler
         let gateway: RelayedGateway
 
         func deliver() {
-            gateway.core.ask(request, from: client, speaking: gateway.direct.speaking) {
-                [answers = gateway.answers, done] in
-                answers.add(.reply($0, to: done))
-            }
+            let relay = ReplyHandler.closure { [answers = gateway.answers, done] in answers.add(.reply($0, to: done)) }
+            gateway.core.ask(request, from: client, speaking: gateway.direct.speaking, relay)
         }
     }
 
@@ -47,7 +45,7 @@ final class RelayedGateway: NodeGateway {
 
     /// Whether the node has made the write itself is not known here: a connection's next command of that key waits for the answer.
     func perform(
-        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: consuming ReplyHandler
     ) -> Bool {
         questions.add(Question(request: request, client: client, done: done, gateway: self))
         return false

@@ -1188,138 +1188,19 @@ nonisolated struct ProtoReceipt: @unchecked Sendable {
 }
 
 /// Kind 32. An object for a replica: a write, or a repair.
-nonisolated struct ProtoStore: @unchecked Sendable {
+nonisolated struct ProtoStore: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// 0: no reply is wanted
-  var exchange: UInt64 {
-    get {_storage._exchange}
-    set {_uniqueStorage()._exchange = newValue}
-  }
+  var epoch: UInt64 = 0
 
-  var epoch: UInt64 {
-    get {_storage._epoch}
-    set {_uniqueStorage()._epoch = newValue}
-  }
-
-  var round: UInt64 {
-    get {_storage._round}
-    set {_uniqueStorage()._round = newValue}
-  }
-
-  var partition: UInt32 {
-    get {_storage._partition}
-    set {_uniqueStorage()._partition = newValue}
-  }
-
-  var n: UInt32 {
-    get {_storage._n}
-    set {_uniqueStorage()._n = newValue}
-  }
-
-  var key: Data {
-    get {_storage._key ?? Data()}
-    set {_uniqueStorage()._key = newValue}
-  }
-  /// Returns true if `key` has been explicitly set.
-  var hasKey: Bool {_storage._key != nil}
-  /// Clears the value of `key`. Subsequent reads from it will return its default value.
-  mutating func clearKey() {_uniqueStorage()._key = nil}
-
-  var object: Data {
-    get {_storage._object ?? Data()}
-    set {_uniqueStorage()._object = newValue}
-  }
-  /// Returns true if `object` has been explicitly set.
-  var hasObject: Bool {_storage._object != nil}
-  /// Clears the value of `object`. Subsequent reads from it will return its default value.
-  mutating func clearObject() {_uniqueStorage()._object = nil}
-
-  /// the write's dot; absent from a repair
-  var event: ProtoStore.Event {
-    get {_storage._event ?? ProtoStore.Event()}
-    set {_uniqueStorage()._event = newValue}
-  }
-  /// Returns true if `event` has been explicitly set.
-  var hasEvent: Bool {_storage._event != nil}
-  /// Clears the value of `event`. Subsequent reads from it will return its default value.
-  mutating func clearEvent() {_uniqueStorage()._event = nil}
-
-  var durable: Bool {
-    get {_storage._durable}
-    set {_uniqueStorage()._durable = newValue}
-  }
-
-  /// the owner for whom a fallback is to keep it; absent: the receiver is an owner
-  var hintFor: UInt32 {
-    get {_storage._hintFor ?? 0}
-    set {_uniqueStorage()._hintFor = newValue}
-  }
-  /// Returns true if `hintFor` has been explicitly set.
-  var hasHintFor: Bool {_storage._hintFor != nil}
-  /// Clears the value of `hintFor`. Subsequent reads from it will return its default value.
-  mutating func clearHintFor() {_uniqueStorage()._hintFor = nil}
-
-  /// `object` is the event alone; this is the digest of the object that its minter made
-  var digest: UInt64 {
-    get {_storage._digest ?? 0}
-    set {_uniqueStorage()._digest = newValue}
-  }
-  /// Returns true if `digest` has been explicitly set.
-  var hasDigest: Bool {_storage._digest != nil}
-  /// Clears the value of `digest`. Subsequent reads from it will return its default value.
-  mutating func clearDigest() {_uniqueStorage()._digest = nil}
-
-  /// the write does not count on the receiver: its reply may wait a few milliseconds
-  var patient: Bool {
-    get {_storage._patient}
-    set {_uniqueStorage()._patient = newValue}
-  }
-
-  /// and so may its fsync
-  var mayPutOffFsync: Bool {
-    get {_storage._mayPutOffFsync}
-    set {_uniqueStorage()._mayPutOffFsync = newValue}
-  }
-
-  /// a hint from a restored data directory: the receiver leaves out what was deleted since
-  var fromOldCopy: Bool {
-    get {_storage._fromOldCopy}
-    set {_uniqueStorage()._fromOldCopy = newValue}
-  }
+  /// one row, as in StoreBatch
+  var rows: Data = Data()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
-  nonisolated struct Event: Sendable {
-    // SwiftProtobuf.Message conformance is added in an extension below. See the
-    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-    // methods supported on all messages.
-
-    var member: UInt32 = 0
-
-    var nonce: UInt64 = 0
-
-    var sub: UInt32 = 0
-
-    /// 1 to 2^63 - 1
-    var counter: UInt64 = 0
-
-    /// the minter's previous counter of this key; 0: none
-    var previous: UInt64 = 0
-
-    /// how many dots follow the first; less than 2^22
-    var more: UInt32 = 0
-
-    var unknownFields = SwiftProtobuf.UnknownStorage()
-
-    init() {}
-  }
-
   init() {}
-
-  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Kind 45. Stores for one peer, all under one epoch. It means what they mean, one after the other.
@@ -1328,7 +1209,10 @@ nonisolated struct ProtoStoreBatch: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var stores: [ProtoStore] = []
+  var epoch: UInt64 = 0
+
+  /// KeyRows.swift and StoreBatch.swift have their format
+  var rows: Data = Data()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1396,91 +1280,14 @@ nonisolated struct ProtoFetch: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var exchange: UInt64 = 0
-
   var epoch: UInt64 = 0
 
-  var partition: UInt32 = 0
-
-  var n: UInt32 = 0
-
-  var key: Data {
-    get {_key ?? Data()}
-    set {_key = newValue}
-  }
-  /// Returns true if `key` has been explicitly set.
-  var hasKey: Bool {self._key != nil}
-  /// Clears the value of `key`. Subsequent reads from it will return its default value.
-  mutating func clearKey() {self._key = nil}
-
-  /// of the object that the asker holds
-  var digest: UInt64 {
-    get {_digest ?? 0}
-    set {_digest = newValue}
-  }
-  /// Returns true if `digest` has been explicitly set.
-  var hasDigest: Bool {self._digest != nil}
-  /// Clears the value of `digest`. Subsequent reads from it will return its default value.
-  mutating func clearDigest() {self._digest = nil}
-
-  /// version vector: what the client wants to be covered
-  var floor: Data {
-    get {_floor ?? Data()}
-    set {_floor = newValue}
-  }
-  /// Returns true if `floor` has been explicitly set.
-  var hasFloor: Bool {self._floor != nil}
-  /// Clears the value of `floor`. Subsequent reads from it will return its default value.
-  mutating func clearFloor() {self._floor = nil}
-
-  /// a fallback is asked for what it keeps for owners
-  var hints: Bool = false
-
-  /// nanoseconds until the request that it is for times out
-  var timeLeft: Int64 = 0
-
-  var projection: ProtoProjection {
-    get {_projection ?? ProtoProjection()}
-    set {_projection = newValue}
-  }
-  /// Returns true if `projection` has been explicitly set.
-  var hasProjection: Bool {self._projection != nil}
-  /// Clears the value of `projection`. Subsequent reads from it will return its default value.
-  mutating func clearProjection() {self._projection = nil}
-
-  /// Instead of that, the context of a large object that the asker holds: it may be answered with a delta.
-  var seen: Data {
-    get {_seen ?? Data()}
-    set {_seen = newValue}
-  }
-  /// Returns true if `seen` has been explicitly set.
-  var hasSeen: Bool {self._seen != nil}
-  /// Clears the value of `seen`. Subsequent reads from it will return its default value.
-  mutating func clearSeen() {self._seen = nil}
-
-  /// 1: for an unapplied ordered write that the floor covers; 2: for any, and a lost record refuses
-  var wait: UInt32 = 0
-
-  /// a larger object is neither loaded nor sent
-  var allowance: UInt32 {
-    get {_allowance ?? 0}
-    set {_allowance = newValue}
-  }
-  /// Returns true if `allowance` has been explicitly set.
-  var hasAllowance: Bool {self._allowance != nil}
-  /// Clears the value of `allowance`. Subsequent reads from it will return its default value.
-  mutating func clearAllowance() {self._allowance = nil}
+  /// one row, as in FetchBatch
+  var rows: Data = Data()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
-
-  fileprivate var _key: Data? = nil
-  fileprivate var _digest: UInt64? = nil
-  fileprivate var _floor: Data? = nil
-  fileprivate var _projection: ProtoProjection? = nil
-  fileprivate var _seen: Data? = nil
-  fileprivate var _allowance: UInt32? = nil
 }
 
 /// Kind 35.
@@ -1595,11 +1402,58 @@ nonisolated struct ProtoFetchBatch: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var fetches: [ProtoFetch] = []
+  var epoch: UInt64 = 0
+
+  /// KeyRows.swift and FetchBatch.swift have their format
+  var rows: Data = Data()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+}
+
+/// The end of a fetch's row.
+nonisolated struct ProtoFetchDetails: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// version vector: what the client wants to be covered
+  var floor: Data {
+    get {_floor ?? Data()}
+    set {_floor = newValue}
+  }
+  /// Returns true if `floor` has been explicitly set.
+  var hasFloor: Bool {self._floor != nil}
+  /// Clears the value of `floor`. Subsequent reads from it will return its default value.
+  mutating func clearFloor() {self._floor = nil}
+
+  var projection: ProtoProjection {
+    get {_projection ?? ProtoProjection()}
+    set {_projection = newValue}
+  }
+  /// Returns true if `projection` has been explicitly set.
+  var hasProjection: Bool {self._projection != nil}
+  /// Clears the value of `projection`. Subsequent reads from it will return its default value.
+  mutating func clearProjection() {self._projection = nil}
+
+  /// Instead of that, the context of a large object that the asker holds: it may be answered with a delta.
+  var seen: Data {
+    get {_seen ?? Data()}
+    set {_seen = newValue}
+  }
+  /// Returns true if `seen` has been explicitly set.
+  var hasSeen: Bool {self._seen != nil}
+  /// Clears the value of `seen`. Subsequent reads from it will return its default value.
+  mutating func clearSeen() {self._seen = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _floor: Data? = nil
+  fileprivate var _projection: ProtoProjection? = nil
+  fileprivate var _seen: Data? = nil
 }
 
 /// Kind 46. Before it mints an assignment, an owner asks the others for their contexts of the key.
@@ -1610,38 +1464,13 @@ nonisolated struct ProtoContextQuery: Sendable {
 
   var epoch: UInt64 = 0
 
-  var keys: [ProtoContextQuery.Key] = []
+  /// KeyRows.swift; a row has nothing behind its key, and its exchange comes back in the reply
+  var rows: Data = Data()
 
   /// of a query without keys, whose reply arrives behind all earlier writes
   var exchange: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  nonisolated struct Key: Sendable {
-    // SwiftProtobuf.Message conformance is added in an extension below. See the
-    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-    // methods supported on all messages.
-
-    /// the asker's number of the write
-    var request: UInt64 = 0
-
-    var partition: UInt32 = 0
-
-    var key: Data {
-      get {_key ?? Data()}
-      set {_key = newValue}
-    }
-    /// Returns true if `key` has been explicitly set.
-    var hasKey: Bool {self._key != nil}
-    /// Clears the value of `key`. Subsequent reads from it will return its default value.
-    mutating func clearKey() {self._key = nil}
-
-    var unknownFields = SwiftProtobuf.UnknownStorage()
-
-    init() {}
-
-    fileprivate var _key: Data? = nil
-  }
 
   init() {}
 }
@@ -4027,168 +3856,7 @@ nonisolated extension ProtoReceipt.Responder: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoStore: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Store"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}round\0\u{1}partition\0\u{1}n\0\u{1}key\0\u{1}object\0\u{1}event\0\u{1}durable\0\u{3}hint_for\0\u{1}digest\0\u{1}patient\0\u{3}may_put_off_fsync\0\u{3}from_old_copy\0")
-
-  fileprivate class _StorageClass {
-    var _exchange: UInt64 = 0
-    var _epoch: UInt64 = 0
-    var _round: UInt64 = 0
-    var _partition: UInt32 = 0
-    var _n: UInt32 = 0
-    var _key: Data? = nil
-    var _object: Data? = nil
-    var _event: ProtoStore.Event? = nil
-    var _durable: Bool = false
-    var _hintFor: UInt32? = nil
-    var _digest: UInt64? = nil
-    var _patient: Bool = false
-    var _mayPutOffFsync: Bool = false
-    var _fromOldCopy: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _exchange = source._exchange
-      _epoch = source._epoch
-      _round = source._round
-      _partition = source._partition
-      _n = source._n
-      _key = source._key
-      _object = source._object
-      _event = source._event
-      _durable = source._durable
-      _hintFor = source._hintFor
-      _digest = source._digest
-      _patient = source._patient
-      _mayPutOffFsync = source._mayPutOffFsync
-      _fromOldCopy = source._fromOldCopy
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._exchange) }()
-        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
-        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._round) }()
-        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._partition) }()
-        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._n) }()
-        case 6: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
-        case 7: try { try decoder.decodeSingularBytesField(value: &_storage._object) }()
-        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._event) }()
-        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._durable) }()
-        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._hintFor) }()
-        case 11: try { try decoder.decodeSingularFixed64Field(value: &_storage._digest) }()
-        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._patient) }()
-        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._mayPutOffFsync) }()
-        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._fromOldCopy) }()
-        default: break
-        }
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._exchange != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._exchange, fieldNumber: 1)
-      }
-      if _storage._epoch != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 2)
-      }
-      if _storage._round != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._round, fieldNumber: 3)
-      }
-      if _storage._partition != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._partition, fieldNumber: 4)
-      }
-      if _storage._n != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._n, fieldNumber: 5)
-      }
-      try { if let v = _storage._key {
-        try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
-      } }()
-      try { if let v = _storage._object {
-        try visitor.visitSingularBytesField(value: v, fieldNumber: 7)
-      } }()
-      try { if let v = _storage._event {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-      } }()
-      if _storage._durable != false {
-        try visitor.visitSingularBoolField(value: _storage._durable, fieldNumber: 9)
-      }
-      try { if let v = _storage._hintFor {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 10)
-      } }()
-      try { if let v = _storage._digest {
-        try visitor.visitSingularFixed64Field(value: v, fieldNumber: 11)
-      } }()
-      if _storage._patient != false {
-        try visitor.visitSingularBoolField(value: _storage._patient, fieldNumber: 12)
-      }
-      if _storage._mayPutOffFsync != false {
-        try visitor.visitSingularBoolField(value: _storage._mayPutOffFsync, fieldNumber: 13)
-      }
-      if _storage._fromOldCopy != false {
-        try visitor.visitSingularBoolField(value: _storage._fromOldCopy, fieldNumber: 14)
-      }
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: ProtoStore, rhs: ProtoStore) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._exchange != rhs_storage._exchange {return false}
-        if _storage._epoch != rhs_storage._epoch {return false}
-        if _storage._round != rhs_storage._round {return false}
-        if _storage._partition != rhs_storage._partition {return false}
-        if _storage._n != rhs_storage._n {return false}
-        if _storage._key != rhs_storage._key {return false}
-        if _storage._object != rhs_storage._object {return false}
-        if _storage._event != rhs_storage._event {return false}
-        if _storage._durable != rhs_storage._durable {return false}
-        if _storage._hintFor != rhs_storage._hintFor {return false}
-        if _storage._digest != rhs_storage._digest {return false}
-        if _storage._patient != rhs_storage._patient {return false}
-        if _storage._mayPutOffFsync != rhs_storage._mayPutOffFsync {return false}
-        if _storage._fromOldCopy != rhs_storage._fromOldCopy {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension ProtoStore.Event: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = ProtoStore.protoMessageName + ".Event"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}member\0\u{1}nonce\0\u{1}sub\0\u{1}counter\0\u{1}previous\0\u{1}more\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}rows\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4196,46 +3864,26 @@ nonisolated extension ProtoStore.Event: SwiftProtobuf.Message, SwiftProtobuf._Me
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.member) }()
-      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.nonce) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.sub) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.counter) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.previous) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.more) }()
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.rows) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.member != 0 {
-      try visitor.visitSingularUInt32Field(value: self.member, fieldNumber: 1)
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
     }
-    if self.nonce != 0 {
-      try visitor.visitSingularFixed64Field(value: self.nonce, fieldNumber: 2)
-    }
-    if self.sub != 0 {
-      try visitor.visitSingularUInt32Field(value: self.sub, fieldNumber: 3)
-    }
-    if self.counter != 0 {
-      try visitor.visitSingularUInt64Field(value: self.counter, fieldNumber: 4)
-    }
-    if self.previous != 0 {
-      try visitor.visitSingularUInt64Field(value: self.previous, fieldNumber: 5)
-    }
-    if self.more != 0 {
-      try visitor.visitSingularUInt32Field(value: self.more, fieldNumber: 6)
+    if !self.rows.isEmpty {
+      try visitor.visitSingularBytesField(value: self.rows, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: ProtoStore.Event, rhs: ProtoStore.Event) -> Bool {
-    if lhs.member != rhs.member {return false}
-    if lhs.nonce != rhs.nonce {return false}
-    if lhs.sub != rhs.sub {return false}
-    if lhs.counter != rhs.counter {return false}
-    if lhs.previous != rhs.previous {return false}
-    if lhs.more != rhs.more {return false}
+  static func ==(lhs: ProtoStore, rhs: ProtoStore) -> Bool {
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.rows != rhs.rows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4243,7 +3891,7 @@ nonisolated extension ProtoStore.Event: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoStoreBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoreBatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stores\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}rows\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4251,21 +3899,26 @@ nonisolated extension ProtoStoreBatch: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.stores) }()
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.rows) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.stores.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.stores, fieldNumber: 1)
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
+    }
+    if !self.rows.isEmpty {
+      try visitor.visitSingularBytesField(value: self.rows, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoStoreBatch, rhs: ProtoStoreBatch) -> Bool {
-    if lhs.stores != rhs.stores {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.rows != rhs.rows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4357,7 +4010,7 @@ nonisolated extension ProtoStoreReply: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Fetch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}partition\0\u{1}n\0\u{1}key\0\u{1}digest\0\u{1}floor\0\u{1}hints\0\u{3}time_left\0\u{1}projection\0\u{1}seen\0\u{1}wait\0\u{2}\u{3}allowance\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}rows\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4365,85 +4018,26 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.exchange) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.partition) }()
-      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.n) }()
-      case 5: try { try decoder.decodeSingularBytesField(value: &self._key) }()
-      case 6: try { try decoder.decodeSingularFixed64Field(value: &self._digest) }()
-      case 7: try { try decoder.decodeSingularBytesField(value: &self._floor) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.hints) }()
-      case 9: try { try decoder.decodeSingularSInt64Field(value: &self.timeLeft) }()
-      case 10: try { try decoder.decodeSingularMessageField(value: &self._projection) }()
-      case 11: try { try decoder.decodeSingularBytesField(value: &self._seen) }()
-      case 12: try { try decoder.decodeSingularUInt32Field(value: &self.wait) }()
-      case 15: try { try decoder.decodeSingularUInt32Field(value: &self._allowance) }()
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.rows) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.exchange != 0 {
-      try visitor.visitSingularUInt64Field(value: self.exchange, fieldNumber: 1)
-    }
     if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
     }
-    if self.partition != 0 {
-      try visitor.visitSingularUInt32Field(value: self.partition, fieldNumber: 3)
+    if !self.rows.isEmpty {
+      try visitor.visitSingularBytesField(value: self.rows, fieldNumber: 2)
     }
-    if self.n != 0 {
-      try visitor.visitSingularUInt32Field(value: self.n, fieldNumber: 4)
-    }
-    try { if let v = self._key {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._digest {
-      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._floor {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 7)
-    } }()
-    if self.hints != false {
-      try visitor.visitSingularBoolField(value: self.hints, fieldNumber: 8)
-    }
-    if self.timeLeft != 0 {
-      try visitor.visitSingularSInt64Field(value: self.timeLeft, fieldNumber: 9)
-    }
-    try { if let v = self._projection {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    } }()
-    try { if let v = self._seen {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 11)
-    } }()
-    if self.wait != 0 {
-      try visitor.visitSingularUInt32Field(value: self.wait, fieldNumber: 12)
-    }
-    try { if let v = self._allowance {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 15)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoFetch, rhs: ProtoFetch) -> Bool {
-    if lhs.exchange != rhs.exchange {return false}
     if lhs.epoch != rhs.epoch {return false}
-    if lhs.partition != rhs.partition {return false}
-    if lhs.n != rhs.n {return false}
-    if lhs._key != rhs._key {return false}
-    if lhs._digest != rhs._digest {return false}
-    if lhs._floor != rhs._floor {return false}
-    if lhs.hints != rhs.hints {return false}
-    if lhs.timeLeft != rhs.timeLeft {return false}
-    if lhs._projection != rhs._projection {return false}
-    if lhs._seen != rhs._seen {return false}
-    if lhs.wait != rhs.wait {return false}
-    if lhs._allowance != rhs._allowance {return false}
+    if lhs.rows != rhs.rows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4594,37 +4188,7 @@ nonisolated extension ProtoFetchReply: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoFetchBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".FetchBatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}fetches\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.fetches) }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.fetches.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.fetches, fieldNumber: 1)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: ProtoFetchBatch, rhs: ProtoFetchBatch) -> Bool {
-    if lhs.fetches != rhs.fetches {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension ProtoContextQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".ContextQuery"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}keys\0\u{1}exchange\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}rows\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4633,8 +4197,7 @@ nonisolated extension ProtoContextQuery: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.exchange) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.rows) }()
       default: break
       }
     }
@@ -4644,27 +4207,23 @@ nonisolated extension ProtoContextQuery: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.epoch != 0 {
       try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
     }
-    if !self.keys.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.keys, fieldNumber: 2)
-    }
-    if self.exchange != 0 {
-      try visitor.visitSingularUInt64Field(value: self.exchange, fieldNumber: 3)
+    if !self.rows.isEmpty {
+      try visitor.visitSingularBytesField(value: self.rows, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: ProtoContextQuery, rhs: ProtoContextQuery) -> Bool {
+  static func ==(lhs: ProtoFetchBatch, rhs: ProtoFetchBatch) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
-    if lhs.keys != rhs.keys {return false}
-    if lhs.exchange != rhs.exchange {return false}
+    if lhs.rows != rhs.rows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension ProtoContextQuery.Key: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = ProtoContextQuery.protoMessageName + ".Key"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}request\0\u{1}partition\0\u{1}key\0")
+nonisolated extension ProtoFetchDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FetchDetails"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}floor\0\u{1}projection\0\u{1}seen\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4672,9 +4231,9 @@ nonisolated extension ProtoContextQuery.Key: SwiftProtobuf.Message, SwiftProtobu
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.request) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.partition) }()
-      case 3: try { try decoder.decodeSingularBytesField(value: &self._key) }()
+      case 1: try { try decoder.decodeSingularBytesField(value: &self._floor) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._projection) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self._seen) }()
       default: break
       }
     }
@@ -4685,22 +4244,62 @@ nonisolated extension ProtoContextQuery.Key: SwiftProtobuf.Message, SwiftProtobu
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if self.request != 0 {
-      try visitor.visitSingularFixed64Field(value: self.request, fieldNumber: 1)
-    }
-    if self.partition != 0 {
-      try visitor.visitSingularUInt32Field(value: self.partition, fieldNumber: 2)
-    }
-    try { if let v = self._key {
+    try { if let v = self._floor {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._projection {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._seen {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: ProtoContextQuery.Key, rhs: ProtoContextQuery.Key) -> Bool {
-    if lhs.request != rhs.request {return false}
-    if lhs.partition != rhs.partition {return false}
-    if lhs._key != rhs._key {return false}
+  static func ==(lhs: ProtoFetchDetails, rhs: ProtoFetchDetails) -> Bool {
+    if lhs._floor != rhs._floor {return false}
+    if lhs._projection != rhs._projection {return false}
+    if lhs._seen != rhs._seen {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoContextQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ContextQuery"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}rows\0\u{1}exchange\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.rows) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.exchange) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
+    }
+    if !self.rows.isEmpty {
+      try visitor.visitSingularBytesField(value: self.rows, fieldNumber: 2)
+    }
+    if self.exchange != 0 {
+      try visitor.visitSingularUInt64Field(value: self.exchange, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoContextQuery, rhs: ProtoContextQuery) -> Bool {
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.rows != rhs.rows {return false}
+    if lhs.exchange != rhs.exchange {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
