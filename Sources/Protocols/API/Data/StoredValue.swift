@@ -8,10 +8,11 @@ import CoterieWire
 
 /// One sibling with its content.
 package struct StoredValue: Sendable {
-    let dot: Dot
-    package let vtag: String
+    package let dot: Dot
+
     package let content: Content
 
+    package var vtag: String { CoterieWire.vtag(of: dot) }
     package var modified: WallTime? { content.written?.wall }
 }
 
@@ -24,17 +25,16 @@ package struct StoredValues: Sendable {
     package init(_ object: CausalObject, of key: ObjectKey, kind: TypeKind) throws(RiakConventions.Refusal) {
         context = CausalContext(object.context, of: key)
         var values: [StoredValue] = []
-        for sibling in object.siblings {
+        values.reserveCapacity(object.siblings.count)
+        try object.siblings.visit { (sibling) throws(RiakConventions.Refusal) in
             do {
-                let content = try Content(decoding: sibling.payload)
-                values.append(
-                    StoredValue(dot: sibling.dot, vtag: CoterieWire.vtag(of: sibling.dot), content: content))
+                values.append(StoredValue(dot: sibling.dot, content: try Content(decoding: sibling.payload)))
             } catch {
                 throw .bad(
                     "the sibling with the vtag \(CoterieWire.vtag(of: sibling.dot)) is not a stored value: \(error)")
             }
         }
-        if kind == .lww, let last = values.max(by: Self.isEarlier) { values = [last] }
+        if values.count > 1, kind == .lww, let last = values.max(by: Self.isEarlier) { values = [last] }
         self.values = values
     }
 
@@ -45,12 +45,11 @@ package struct StoredValues: Sendable {
     }
 
     /// The entity tag: the vtag of a single value, of several a function of the context; nil where there is none.
-    package var tag: String? {
-        switch values.count {
-        case 0: nil
-        case 1: values[0].vtag
-        default: vtag(ofContext: context.vector)
-        }
+    package var tag: String? { values.isEmpty ? nil : String(atMost: ByteWriter.vtagBytes) { writeTag(to: &$0) } }
+
+    /// Writes the `tag` of at least one value: `ByteWriter.vtagBytes`.
+    package func writeTag(to out: inout ByteWriter) {
+        if values.count == 1 { out.vtag(of: values[0].dot) } else { out.text(vtag(ofContext: context.vector)) }
     }
 
     /// When the latest was written.

@@ -6,6 +6,7 @@
 // The decoder turns bytes that are not UTF-8 into U+FFFD, so its output cannot tell them from a U+FFFD that the client sent. This
 // handler counts the real ones in each request head.
 
+import CoteriePrimitives
 import DequeModule
 import NIOCore
 
@@ -83,15 +84,25 @@ final class RequestBytesHandler: ChannelDuplexHandler {
             bodyBytesLeft -= length
             return length
         }
-        var (window, found) = (lastFourBytes, 0)
-        defer { (lastFourBytes, replacementCharacters) = (window, replacementCharacters + found) }
         return bytes.withUnsafeReadableBytes { raw in
-            for offset in raw.indices {
-                window = window << 8 | UInt32(raw[offset])
-                if window == Self.emptyLine { return offset + 1 }
-                if window & 0xff_ffff == Self.replacementCharacter { found += 1 }
+            func fourBytes(before end: Int) -> UInt32 {
+                raw[in: max(0, end - 4) ..< end].reduce(lastFourBytes) { $0 << 8 | UInt32($1) }
             }
-            return raw.count
+            func end(of pattern: UInt32, mask: UInt32, in range: Range<Int>) -> Int? {
+                let (part, last) = (raw[in: 0 ..< range.upperBound], UInt8(truncatingIfNeeded: pattern))
+                var end = part.place(of: last, from: range.lowerBound) + 1
+                while end <= part.count, fourBytes(before: end) & mask != pattern {
+                    end = part.place(of: last, from: end) + 1
+                }
+                return end <= part.count ? end : nil
+            }
+            let length = end(of: Self.emptyLine, mask: .max, in: raw.indices) ?? raw.count
+            var start = 0
+            while let next = end(of: Self.replacementCharacter, mask: 0xff_ffff, in: start ..< length) {
+                (start, replacementCharacters) = (next, replacementCharacters + 1)
+            }
+            lastFourBytes = fourBytes(before: length)
+            return length
         }
     }
 }

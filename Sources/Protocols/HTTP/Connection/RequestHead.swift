@@ -1,6 +1,7 @@
 // The rules of RFC 9112 for a request's head that the decoder leaves to the server: Host, transfer codings, persistence.
 
 import CoterieAPI
+import CoteriePrimitives
 import HTTPTypes
 import NIOHTTP1
 
@@ -114,7 +115,7 @@ extension String {
     /// How often it has U+FFFD.
     var replacementCharacters: Int {
         var text = self
-        let hasLeadingByte = text.withUTF8 { $0.contains(0xef) }
+        let hasLeadingByte = text.withUTF8 { UnsafeRawBufferPointer($0).place(of: 0xef, from: 0) < $0.count }
         return hasLeadingByte ? unicodeScalars.count { $0 == "\u{fffd}" } : 0
     }
 }

@@ -51,18 +51,24 @@ enum EntityTags: Hashable, Sendable {
 
 /// The conditional headers of one request.
 struct Conditions: Sendable {
-    private let ifMatch: EntityTags?
-    private let ifNoneMatch: EntityTags?
-    private let ifModifiedSince: WallTime?
-    private let ifUnmodifiedSince: WallTime?
-    private let ifNotModified: VersionVector?
+    private var ifMatch: EntityTags?
+    private var ifNoneMatch: EntityTags?
+    private var ifModifiedSince: WallTime?
+    private var ifUnmodifiedSince: WallTime?
+    private var ifNotModified: VersionVector?
 
     init(_ headers: HTTPFields, key: ObjectKey, limits: Limits) throws(Problem) {
+        guard headers.contains(where: { Self.mayBeCondition($0.name) }) else { return }
         ifMatch = headers[.ifMatch].map { EntityTags($0, isStrong: true) }
         ifNoneMatch = headers[.ifNoneMatch].map { EntityTags($0, isStrong: false) }
         ifModifiedSince = Self.date(headers, .ifModifiedSince)
         ifUnmodifiedSince = Self.date(headers, .ifUnmodifiedSince)
         ifNotModified = try headers.context(.ifNotModified, of: key, limits: limits)
+    }
+
+    /// One look at each header costs less than five searches.
+    private static func mayBeCondition(_ name: HTTPField.Name) -> Bool {
+        name.canonicalName.utf8.first == UInt8(ascii: "i") || name == .ifNotModified
     }
 
     /// A header that is not a date is ignored (RFC 9110, sections 13.1.3 and 13.1.4).
@@ -81,13 +87,13 @@ struct Conditions: Sendable {
 
     /// Evaluates a read's answer, in the order of RFC 9110, section 13.2.2.
     /// - Parameter date: `StoredValues.date`.
-    func verdict(tag: String, date: @autoclosure () -> WallTime?) -> Verdict {
+    func verdict(tag: @autoclosure () -> String, date: @autoclosure () -> WallTime?) -> Verdict {
         if let ifMatch {
-            guard ifMatch.matches(tag) else { return .failed("If-Match") }
+            guard ifMatch.matches(tag()) else { return .failed("If-Match") }
         } else if let since = ifUnmodifiedSince, let date = date(), date > since {
             return .failed("If-Unmodified-Since")
         }
-        if let ifNoneMatch { return ifNoneMatch.matches(tag) ? .notModified : .proceed }
+        if let ifNoneMatch { return ifNoneMatch.matches(tag()) ? .notModified : .proceed }
         if let since = ifModifiedSince, let date = date(), date <= since { return .notModified }
         return .proceed
     }

@@ -18,10 +18,9 @@ import NIOCore
 
 /// HTTP's form of a wall-clock time.
 enum HTTPDate {
-    private static let days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"]
-    private static let months = [
-        "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
-    ]
+    /// Three letters each.
+    private static let days: StaticString = "SunMonTueWedThuFriSat"
+    private static let months: StaticString = "JanFebMarAprMayJunJulAugSepOctNovDec"
 
     /// The most that `write` writes.
     static let mostBytes = 48
@@ -36,10 +35,14 @@ enum HTTPDate {
     private static func write(_ secondsSince1970: Double, to out: inout ByteWriter) {
         var (seconds, fields) = (time_t(secondsSince1970.rounded(.down)), tm())
         gmtime_r(&seconds, &fields)
-        out.text(days[Int(fields.tm_wday)])
+        func name(_ number: Int32, among names: StaticString) {
+            let all = UnsafeRawBufferPointer(start: names.utf8Start, count: names.utf8CodeUnitCount)
+            out.raw(all[in: 3 * Int(number) ..< 3 * Int(number) + 3])
+        }
+        name(fields.tm_wday, among: days)
         out.literal(", ", fields.tm_mday, digits: 2)
         out.literal(" ")
-        out.text(months[Int(fields.tm_mon)])
+        name(fields.tm_mon, among: months)
         out.literal(" ", Int(fields.tm_year) + 1900, digits: 4)
         out.literal(" ", fields.tm_hour, digits: 2)
         out.literal(":", fields.tm_min, digits: 2)
@@ -67,7 +70,8 @@ enum HTTPDate {
 
     private static func time(day: Substring, month: Substring, year: Int?, clock: Substring) -> WallTime? {
         let times = clock.split(separator: ":", omittingEmptySubsequences: false).compactMap { Int($0) }
-        guard let day = Int(day), let month = months.firstIndex(of: String(month)), let year,
+        guard let day = Int(day),
+            let month = (0 ..< 12).first(where: { "\(months)".dropFirst(3 * $0).prefix(3) == month }), let year,
             (1 ... 9999).contains(year), (1 ... 31).contains(day), times.count == 3, (0 ... 23).contains(times[0]),
             (0 ... 59).contains(times[1]), (0 ... 60).contains(times[2])
         else { return nil }

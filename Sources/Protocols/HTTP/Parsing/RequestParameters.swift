@@ -29,6 +29,7 @@ struct RequestParameters: Sendable {
     ///   - n: the bucket type's, by which `node_confirms` is resolved.
     ///   - isDelete: `rw` stands for r and w where they are not given.
     init(_ query: Query, n: Int, limits: Limits, isDelete: Bool) throws(Problem) {
+        if query.pairs.isEmpty { return }
         options.r = try Self.quorum(query, "r")
         options.w = try Self.quorum(query, "w")
         options.dw = try Self.quorum(query, "dw")
@@ -86,7 +87,7 @@ struct RequestParameters: Sendable {
 
     /// `sloppy_quorum` is Riak's name for the option.
     private static func sloppy(_ query: Query) throws(Problem) -> Bool? {
-        guard !query.pairs.isEmpty else { return nil }
+
         let (own, riak) = (try boolean(query, "sloppy"), try boolean(query, "sloppy_quorum"))
         if let own, let riak, own != riak { throw .bad("sloppy and sloppy_quorum are one option: give one of them") }
         return own ?? riak

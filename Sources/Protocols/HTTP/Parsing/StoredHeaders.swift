@@ -20,13 +20,14 @@ struct StoredHeaders: Sendable {
     static let defaultCacheControl: StaticString = "no-cache"
 
     /// `hasInvalidUTF8`: see `Call`.
-    init(_ headers: HTTPFields, bucket: ByteBuffer, hasInvalidUTF8: Bool = false) throws(Problem) {
+    init(_ headers: HTTPFields, bucket: ByteBuffer, hasInvalidUTF8: Bool, parse: (String) -> MediaType?) throws(Problem)
+    {
         guard let contentType = headers.value(of: .contentType) else {
             throw .bad(
                 "Missing Content-Type request header: a store names its value's media type, for example "
                     + "Content-Type: application/json")
         }
-        guard let type = MediaType(parsing: contentType) else {
+        guard let type = parse(contentType) else {
             throw Problem(
                 .unsupportedMediaType, "unsupported_media_type",
                 "\"\(printable(contentType))\" is not a valid media type for the Content-Type header; "

@@ -22,6 +22,8 @@ struct Answer: Sendable {
     typealias Write = @Sendable (ByteBuffer) async throws -> Void
     /// The connection ends behind this answer.
     var closesConnection = false
+    /// True only if `headers` has the receipt, which is too far back among them to search for.
+    var hasReceipt = false
 
     init(_ status: HTTPResponse.Status, body: ByteBuffer = ByteBuffer(), contentType: String? = nil) {
         self.status = status

@@ -35,7 +35,7 @@ struct HeaderLines: Equatable, Sendable {
 
     /// The same in any case.
     private static func bit(of name: UnsafeRawBufferPointer) -> UInt64 {
-        1 &<< (UInt64(name.count) &+ 3 &* UInt64((name.last ?? 0) | 0x20))
+        1 &<< (UInt64(name.count) &+ 5 &* UInt64((name.last ?? 0) | 0x20))
     }
 
     mutating func add(_ name: HTTPField.Name, literal value: StaticString) {

@@ -1,10 +1,11 @@
 // An object as Riak's clients know it: one value with its headers, or 300 with the siblings' vtags as text or all the
 // siblings as the parts of a multipart body.
 
+import CoterieAPI
 import CoterieCausality
 import CoteriePrimitives
-import CoterieAPI
 import CoterieTypes
+import CoterieWire
 import HTTPTypes
 import NIOCore
 
@@ -20,7 +21,7 @@ struct ObjectRendering: Sendable {
     /// The answer in the form that `accept` asks for, which has passed `check`.
     func answer(_ values: StoredValues, accept: Accept) -> Answer {
         var answer = values.values.count == 1 ? single(values.values[0]) : siblings(values.values, accept: accept)
-        answer.describe(values, tag: values.tag)
+        answer.describe(values)
         return answer
     }
 
@@ -92,6 +93,7 @@ struct ObjectRendering: Sendable {
         for pair in content.metadata {
             Self.append(StoredHeaders.metadataPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
         }
+        guard !content.indexes.isEmpty else { return }
         for pair in content.indexes.joinedByName() {
             Self.append(StoredHeaders.indexPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
         }
@@ -107,14 +109,15 @@ struct ObjectRendering: Sendable {
 
 extension Answer {
     /// Adds the headers that every form of an object has.
-    /// - Parameter tag: one that this node has made.
-    mutating func describe(_ values: StoredValues, tag: String?) {
+    /// - Parameter isEnvelope: the entity tag is that of `ObjectJSON`.
+    mutating func describe(_ values: StoredValues, isEnvelope: Bool = false) {
         headers.add(.vclock, values.context, .standard)
         headers.add(.vary, literal: "Accept")
-        if let tag {
-            headers.add(.eTag, atMost: tag.utf8.count + 2) {
+        if !values.values.isEmpty {
+            headers.add(.eTag, atMost: ByteWriter.vtagBytes + ObjectJSON.tagSuffix.utf8.count + 2) {
                 $0.literal("\"")
-                $0.text(tag)
+                values.writeTag(to: &$0)
+                if isEnvelope { $0.text(ObjectJSON.tagSuffix) }
                 $0.literal("\"")
             }
         }

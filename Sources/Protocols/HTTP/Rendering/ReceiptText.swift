@@ -38,7 +38,7 @@ struct ReceiptText: CustomStringConvertible, Sendable {
 
     /// Fourteen numbers with their labels, and the names.
     fileprivate var mostBytes: Int {
-        14 * (ByteWriter.mostDigits + 16) + (1 + receipt.responders.count) * (LayoutLimits.nameLength.upperBound + 24)
+        14 * (ByteWriter.mostDigits + 16) + (1 + receipt.answers.count) * (LayoutLimits.nameLength.upperBound + 24)
             + (receipt.zone?.name.utf8.count ?? 0) + suffix.utf8.count
     }
 
@@ -70,7 +70,7 @@ struct ReceiptText: CustomStringConvertible, Sendable {
             out.literal("; zone_owners=", zone.owners)
             out.literal("; zone_met=", zone.met)
         }
-        for (place, responder) in receipt.responders.enumerated() {
+        for (place, responder) in receipt.answers.enumerated() {
             out.literal(place == 0 ? "; answers=" : ",")
             out.text(layout.name(of: responder.member))
             out.literal(":")
@@ -80,6 +80,9 @@ struct ReceiptText: CustomStringConvertible, Sendable {
     }
 }
 
-extension HeaderLines {
-    mutating func add(_ receipt: ReceiptText) { add(.receipt, atMost: receipt.mostBytes) { receipt.write(to: &$0) } }
+extension Answer {
+    mutating func add(_ receipt: ReceiptText) {
+        hasReceipt = true
+        headers.add(.receipt, atMost: receipt.mostBytes) { receipt.write(to: &$0) }
+    }
 }

@@ -8,15 +8,11 @@ import NIOCore
 
 extension CausalContext {
     /// As the header has it.
-    var vclock: String {
-        let bytes = encoded()
-        return String(atMost: ByteWriter.size(ofBase64: bytes.readableBytes)) { $0.base64(bytes, .standard) }
-    }
+    var vclock: String { String(atMost: ByteWriter.size(ofBase64: mostBytes)) { $0.base64(self, .standard) } }
 }
 
 extension HeaderLines {
     mutating func add(_ name: HTTPField.Name, _ context: CausalContext, _ form: ByteWriter.Base64Form) {
-        let bytes = context.encoded()
-        add(name, atMost: ByteWriter.size(ofBase64: bytes.readableBytes)) { $0.base64(bytes, form) }
+        add(name, atMost: ByteWriter.size(ofBase64: context.mostBytes)) { $0.base64(context, form) }
     }
 }

@@ -13,10 +13,10 @@ import HTTPTypes
 import NIOCore
 
 extension Routes {
-    func read(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) throws -> Step {
+    func read(_ call: Call, _ path: BucketPath, _ objectKey: ObjectKey, _ query: Query) throws -> Step {
         let type = try bucketType(path.type)
         let limits = gateway.limits
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: false)
         let conditions = try Conditions(call.headers, key: objectKey, limits: limits)
         var options = parameters.options
@@ -31,16 +31,16 @@ extension Routes {
                 var values = try Self.values(of: object, objectKey, type)
                 if let vtag, !values.values.isEmpty { values = try Self.sibling(vtag, of: values) }
                 // Conditions count only where the request would succeed without them (RFC 9110, section 13.2.1).
-                guard let valueTag = values.tag else { throw Self.notFound(object, objectKey) }
+                guard !values.values.isEmpty else { throw Self.notFound(object, objectKey) }
                 let accept = accept(of: call)
                 let isEnvelope = accept.prefersEnvelope
                 if !isEnvelope { try ObjectRendering.check(values, accept: accept) }
-                let tag = isEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag
+                var tag: String { (values.tag ?? "") + (isEnvelope ? ObjectJSON.tagSuffix : "") }
                 switch conditions.verdict(tag: tag, date: values.date) {
                 case .proceed where isEnvelope:
                     return Self.json(values, objectKey, reply.receipt, .read, gateway.layout)
                 case .proceed: return ObjectRendering(path: path, boundary: drawName).answer(values, accept: accept)
-                case .notModified: return Self.notModified(values, tag: tag)
+                case .notModified: return Self.notModified(values, isEnvelope: isEnvelope)
                 case .failed(let header):
                     throw Problem(
                         .preconditionFailed, ErrorCode.preconditionFailed.description,
@@ -83,13 +83,13 @@ extension Routes {
         let receipt = ReceiptJSON(receipt, isWrite: kind == .write, names: MemberNames(layout))
         let envelope = ObjectJSON(values, key: key, receipt: receipt)
         var answer = Answer(status, json: envelope, contentType: ObjectJSON.mediaType)
-        answer.describe(values, tag: values.tag.map { $0 + ObjectJSON.tagSuffix })
+        answer.describe(values, isEnvelope: true)
         return answer
     }
 
-    private static func notModified(_ values: StoredValues, tag: String) -> Answer {
+    private static func notModified(_ values: StoredValues, isEnvelope: Bool) -> Answer {
         var answer = Answer(.notModified)
-        answer.describe(values, tag: tag)
+        answer.describe(values, isEnvelope: isEnvelope)
         return answer
     }
 
@@ -115,7 +115,7 @@ extension Routes {
     func receipted(_ receipt: ReceiptText, _ body: () throws(Problem) -> Answer) throws(Problem) -> Answer {
         do {
             var answer = try body()
-            answer.headers.add(receipt)
+            answer.add(receipt)
             return answer
         } catch {
             var problem = error

@@ -16,13 +16,13 @@ import NIOCore
 
 extension Routes {
     /// Stores a value; under a generated key where `key` is nil.
-    func store(_ call: Call, _ path: BucketPath, _ key: ByteBuffer?, _ query: Query) throws -> Step {
+    func store(_ call: Call, _ path: BucketPath, _ key: ObjectKey?, _ query: Query) throws -> Step {
         let type = try contentType(path.type)
         let limits = gateway.limits
-        let stored = try StoredHeaders(call.headers, bucket: path.bucket, hasInvalidUTF8: call.hasInvalidUTF8)
+        let stored = try StoredHeaders(
+            call.headers, bucket: path.bucket, hasInvalidUTF8: call.hasInvalidUTF8, parse: mediaType)
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: false)
-        let name = try key ?? generatedKey(call)
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
+        let objectKey = try key ?? ObjectKey(type: path.type, bucket: path.bucket, key: generatedKey(call))
         let context = try call.headers.context(.vclock, of: objectKey, limits: limits)
         let condition = try Conditions(call.headers, key: objectKey, limits: limits).ofWrite()
         let operationID = try call.headers.operationID()
@@ -47,7 +47,7 @@ extension Routes {
                                 Answer(.noContent)
                             }
                         answer.addFloor(context, of: objectKey, reply.receipt)
-                        if isGenerated { answer.markCreated(at: path.path(key: name.readableBytesView)) }
+                        if isGenerated { answer.markCreated(at: path.path(key: objectKey.key.readableBytesView)) }
                         return answer
                     }
                 }

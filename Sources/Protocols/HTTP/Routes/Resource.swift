@@ -1,6 +1,7 @@
 // Which resource a path names, and which methods it has.
 
 import CoterieAPI
+import CoteriePrimitives
 import CoterieRing
 import HTTPTypes
 import NIOCore
@@ -91,90 +92,84 @@ enum Resource: Hashable, Sendable {
     private static let defaultType = ByteBuffer(string: BucketType.defaultName)
 
     init(_ segments: [ByteBuffer]) throws(Problem) {
-        let words = segments.map { String(buffer: $0) }
-        func name(_ index: Int, _ what: String) throws(Problem) -> ByteBuffer {
-            guard segments[index].readableBytes > 0 else { throw .bad("the \(what) in the path is empty") }
-            return segments[index]
-        }
-        let none = Self.defaultType
-        switch words.first {
-        case "types" where words.count == 3 && words[2] == "props":
-            self = .typeProperties(try name(1, "bucket type"))
-        case "types" where words.count == 3 && words[2] == "buckets": self = .buckets(try name(1, "bucket type"))
-        case "buckets" where words.count == 1: self = .buckets(none)
-        case "types" where words.count > 3 && words[2] == "buckets":
-            let bucket = BucketPath(type: try name(1, "bucket type"), bucket: try name(3, "bucket"), form: .typed)
-            self = try Self.within(bucket, words, at: 4) { index, what throws(Problem) in try name(index, what) }
-        case "buckets" where words.count > 1:
-            if words.count == 4, words[2] == "counters" {
-                let counters = BucketPath(
-                    type: ByteBuffer(string: RiakConventions.typeOfOldCounters), bucket: try name(1, "bucket"),
-                    form: .plain)
-                self = .oldCounter(counters, key: try name(3, "key"))
-                return
+        let (path, none) = (Segments(all: segments), Self.defaultType)
+        switch segments.count {
+        case 4... where path.has("types", at: 0) && path.has("buckets", at: 2):
+            let bucket = try BucketPath(type: path.name(1, "bucket type"), bucket: path.name(3, "bucket"), form: .typed)
+            self = try Self.within(bucket, path, at: 4)
+        case 3 where path.has("types", at: 0) && path.has("props", at: 2):
+            self = .typeProperties(try path.name(1, "bucket type"))
+        case 3 where path.has("types", at: 0) && path.has("buckets", at: 2):
+            self = .buckets(try path.name(1, "bucket type"))
+        case 4 where path.has("buckets", at: 0) && path.has("counters", at: 2):
+            let counters = BucketPath(
+                type: ByteBuffer(string: RiakConventions.typeOfOldCounters), bucket: try path.name(1, "bucket"),
+                form: .plain)
+            self = .oldCounter(counters, key: try path.name(3, "key"))
+        case 2... where path.has("buckets", at: 0):
+            self = try Self.within(
+                BucketPath(type: none, bucket: try path.name(1, "bucket"), form: .plain), path, at: 2)
+        case 2 ... 3 where path.has("riak", at: 0):
+            let bucket = BucketPath(type: none, bucket: try path.name(1, "bucket"), form: .oldest)
+            self = segments.count == 2 ? .oldestBucket(bucket) : .object(bucket, key: try path.name(2, "key"))
+        case 3 ... 4 where path.has("admin", at: 0) && path.has("users", at: 1):
+            guard let part = UserPart(rawValue: segments.count == 4 ? String(buffer: segments[3]) : "") else {
+                throw Self.unknown
             }
-            let bucket = BucketPath(type: none, bucket: try name(1, "bucket"), form: .plain)
-            self = try Self.within(bucket, words, at: 2) { index, what throws(Problem) in try name(index, what) }
-        case "riak" where words.count == 2:
-            self = .oldestBucket(BucketPath(type: none, bucket: try name(1, "bucket"), form: .oldest))
-        case "riak" where words.count == 3:
-            self = .object(
-                BucketPath(type: none, bucket: try name(1, "bucket"), form: .oldest), key: try name(2, "key"))
-        case nil: self = .root
-        case "ping" where words.count == 1: self = .ping
-        case "stats" where words.count == 1: self = .stats
-        case "live" where words.count == 1: self = .live
-        case "ready" where words.count == 1: self = .ready
-        case "metrics" where words.count == 1: self = .metrics
-        case "ui" where words.count == 1: self = .dashboard
-        case "cart" where words.count == 1: self = .cart
-        case "admin" where words == ["admin", "status"]: self = .adminStatus
-        case "admin" where words == ["admin", "ring"]: self = .adminRing
-        case "admin" where words == ["admin", "layout"]: self = .adminLayout
-        case "admin" where words == ["admin", "explain"]: self = .adminExplain
-        case "admin" where words == ["admin", "staged"]: self = .adminStaged
-        case "admin" where words == ["admin", "plan"]: self = .adminPlan
-        case "admin" where words == ["admin", "commit"]: self = .adminCommit
-        case "admin" where words == ["admin", "abort"]: self = .adminAbort
-        case "admin" where words == ["admin", "types"]: self = .adminTypes
-        case "admin" where words == ["admin", "recover"]: self = .adminRecover
-        case "admin" where words == ["admin", "lost"]: self = .adminLost
-        case "admin" where words == ["admin", "lost", "ordering"]: self = .adminLostOrdering
-        case "admin" where words == ["admin", "background"]: self = .adminBackground
-        case "admin" where words == ["admin", "faults"]: self = .adminFaults
-        case "admin" where words == ["admin", "requests"]: self = .adminRequests
-        case "admin" where words == ["admin", "records"]: self = .adminRecords
-        case "admin" where words == ["admin", "catalog"]: self = .adminCatalog
-        case "admin" where words == ["admin", "users"]: self = .adminUsers
-        case "admin" where words.starts(with: ["admin", "users"]) && words.count <= 4:
-            guard let part = UserPart(rawValue: words.dropFirst(3).joined()) else { throw Self.unknown }
-            self = .adminUser(words[2], part)
-        default: throw Self.unknown
+            self = .adminUser(String(buffer: segments[2]), part)
+        default:
+            guard let fixed = Self.fixed[segments.map { String(buffer: $0) }] else { throw Self.unknown }
+            self = fixed
+        }
+    }
+
+    /// The paths without a name in them.
+    private static let fixed: [[String]: Resource] = [
+        []: .root, ["ping"]: .ping, ["stats"]: .stats, ["live"]: .live, ["ready"]: .ready, ["metrics"]: .metrics,
+        ["ui"]: .dashboard, ["cart"]: .cart, ["buckets"]: .buckets(defaultType),
+        ["admin", "status"]: .adminStatus, ["admin", "ring"]: .adminRing, ["admin", "layout"]: .adminLayout,
+        ["admin", "explain"]: .adminExplain, ["admin", "staged"]: .adminStaged, ["admin", "plan"]: .adminPlan,
+        ["admin", "commit"]: .adminCommit, ["admin", "abort"]: .adminAbort, ["admin", "types"]: .adminTypes,
+        ["admin", "recover"]: .adminRecover, ["admin", "lost"]: .adminLost,
+        ["admin", "lost", "ordering"]: .adminLostOrdering, ["admin", "background"]: .adminBackground,
+        ["admin", "faults"]: .adminFaults, ["admin", "requests"]: .adminRequests, ["admin", "records"]: .adminRecords,
+        ["admin", "catalog"]: .adminCatalog, ["admin", "users"]: .adminUsers,
+    ]
+
+    private struct Segments {
+        let all: [ByteBuffer]
+
+        func has(_ word: StaticString, at index: Int) -> Bool {
+            all[index].readableBytes == word.utf8CodeUnitCount
+                && all[index].withUnsafeReadableBytes {
+                    compareBytes($0, UnsafeRawBufferPointer(start: word.utf8Start, count: $0.count)) == 0
+                }
+        }
+
+        func name(_ index: Int, _ what: StaticString) throws(Problem) -> ByteBuffer {
+            guard all[index].readableBytes > 0 else { throw .bad("the \(what) in the path is empty") }
+            return all[index]
         }
     }
 
     /// What follows a bucket: `keys`, `keys/K`, `keys/K/preflist`, `datatypes`, `datatypes/K`, `index/NAME/TERM`, `changes` or `props`.
-    private static func within(
-        _ bucket: BucketPath, _ words: [String], at index: Int, name: (Int, String) throws(Problem) -> ByteBuffer
-    ) throws(Problem) -> Resource {
-        if words.count == index + 1, words[index] == "props" { return .bucketProperties(bucket) }
-        if words.count == index + 1, words[index] == "keys" { return .keys(bucket) }
-        if words.count == index + 2, words[index] == "keys" { return .object(bucket, key: try name(index + 1, "key")) }
-        if words.count == index + 3, words[index] == "keys", words[index + 2] == "preflist" {
-            return .preferenceList(bucket, key: try name(index + 1, "key"))
-        }
-        if words.count == index + 1, words[index] == "changes" { return .changes(bucket) }
-        if words.count == index + 1, words[index] == "datatypes" { return .datatypes(bucket) }
-        if words.count == index + 2, words[index] == "datatypes" {
-            return .datatype(bucket, key: try name(index + 1, "key"))
-        }
-        if [index + 3, index + 4].contains(words.count), words[index] == "index" {
-            return .index(
+    private static func within(_ bucket: BucketPath, _ path: Segments, at index: Int) throws(Problem) -> Resource {
+        switch path.all.count - index {
+        case 1 where path.has("props", at: index): .bucketProperties(bucket)
+        case 1 where path.has("keys", at: index): .keys(bucket)
+        case 1 where path.has("changes", at: index): .changes(bucket)
+        case 1 where path.has("datatypes", at: index): .datatypes(bucket)
+        case 2 where path.has("keys", at: index): .object(bucket, key: try path.name(index + 1, "key"))
+        case 2 where path.has("datatypes", at: index): .datatype(bucket, key: try path.name(index + 1, "key"))
+        case 3 where path.has("keys", at: index) && path.has("preflist", at: index + 2):
+            .preferenceList(bucket, key: try path.name(index + 1, "key"))
+        case 3 ... 4 where path.has("index", at: index):
+            .index(
                 IndexPath(
-                    path: bucket, index: try name(index + 1, "index"), least: try name(index + 2, "term"),
-                    greatest: words.count == index + 4 ? try name(index + 3, "term") : nil))
+                    path: bucket, index: try path.name(index + 1, "index"), least: try path.name(index + 2, "term"),
+                    greatest: path.all.count == index + 4 ? try path.name(index + 3, "term") : nil))
+        default: throw unknown
         }
-        throw unknown
     }
 
     static var unknown: Problem {
@@ -189,6 +184,8 @@ enum Resource: Hashable, Sendable {
     /// Whether both ports of a node with `http.adminPort` serve it.
     var isOnEveryPort: Bool { isProbe || self == .dashboard }
 
+    private static let allMethods: [HTTPRequest.Method] = [.get, .head, .put, .post, .delete]
+
     /// Its methods, as an `Allow` header lists them.
     var methods: [HTTPRequest.Method] {
         switch self {
@@ -202,7 +199,7 @@ enum Resource: Hashable, Sendable {
         case .adminBackground, .adminCatalog: [.get, .head, .put]
         case .adminFaults: [.get, .head, .put, .delete]
         case .adminUser(_, let part): part.methods
-        case .object: [.get, .head, .put, .post, .delete]
+        case .object: Self.allMethods
         case .keys: [.get, .head, .post]
         case .datatypes: [.post]
         case .changes: [.get, .post]

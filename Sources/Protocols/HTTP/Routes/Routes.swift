@@ -37,6 +37,8 @@ final class Routes: @unchecked Sendable {
     let data: ClientGateway
     /// A client sends the same Accept header with each request.
     private var accepted = (fields: [HTTPField](), parsed: Accept(nil))
+    /// And the same Content-Type with each store.
+    private var lastType = (header: "", parsed: MediaType?.none)
 
     init(
         gateway: any AdminGateway, drawName: @escaping @Sendable () -> String, sites: TrustedSites = TrustedSites(),
@@ -93,6 +95,11 @@ final class Routes: @unchecked Sendable {
         return accepted.parsed
     }
 
+    func mediaType(in header: String) -> MediaType? {
+        if !header.utf8.elementsEqual(lastType.header.utf8) { lastType = (header, MediaType(parsing: header)) }
+        return lastType.parsed
+    }
+
     /// The answer to a call whose last step has thrown.
     func answer(_ call: Call, with problem: Problem) -> Answer {
         answer(call, with: problem.answer(asJSON: accept(of: call).prefersJSON, instance: call.target))
@@ -114,8 +121,8 @@ final class Routes: @unchecked Sendable {
             }
             answer.headers.add(.xContentTypeOptions, literal: "nosniff")
         }
-        if !answer.headers.contains(.receipt), !session.isStranger {
-            answer.headers.add(ReceiptText(local: gateway.info.member, in: gateway.layout))
+        if !answer.hasReceipt, !answer.headers.contains(.receipt), !session.isStranger {
+            answer.add(ReceiptText(local: gateway.info.member, in: gateway.layout))
         }
         return answer
     }
@@ -140,9 +147,10 @@ final class Routes: @unchecked Sendable {
 
     private func route(_ call: Call, to resource: Resource, _ target: Target) throws -> Step {
         let (reads, query) = (call.reads, target.query)
-        let isAudited = target.isAdmin && !reads && !session.isStranger
+        let isAudited = !reads && target.isAdmin && !session.isStranger
+        let action = resource.action(call.method)
         do {
-            try session.require(resource.action(call.method))
+            try session.require(action)
         } catch {
             if isAudited { audit(call, outcome: error.code) }
             throw error
@@ -154,8 +162,11 @@ final class Routes: @unchecked Sendable {
         }
         switch resource {
         case .object(let path, let key):
-            if reads { return try read(call, path, key, query) }
-            return try call.method == .delete ? delete(call, path, key, query) : store(call, path, key, query)
+            switch action {
+            case .read(let key): return try read(call, path, key, query)
+            case .write(let key) where call.method != .delete: return try store(call, path, key, query)
+            default: return try delete(call, path, key, query)
+            }
         case .datatype(let path, let key):
             if reads { return try readTyped(call, path, key, query) }
             return try call.method == .delete ? delete(call, path, key, query) : updateTyped(call, path, key, query)

@@ -61,11 +61,17 @@ package struct FrameReader: Sendable {
 
 extension ByteBuffer {
     /// Appends a frame whose body `write` writes.
-    package mutating func writeFrame(_ code: UInt8, _ write: (inout ByteBuffer) -> Void = { _ in }) {
+    package mutating func writeFrame<Failure>(_ code: UInt8, _ write: (inout ByteBuffer) throws(Failure) -> Void)
+        throws(Failure)
+    {
         let start = writerIndex
-        writeInteger(0 as UInt32)
-        writeInteger(code)
-        write(&self)
+        self.write(atMost: 5) {
+            $0.integer(0 as UInt32)
+            $0.byte(code)
+        }
+        try write(&self)
         setInteger(UInt32(writerIndex - start - 4), at: start)
     }
+
+    package mutating func writeFrame(_ code: UInt8) { writeFrame(code) { _ in } }
 }

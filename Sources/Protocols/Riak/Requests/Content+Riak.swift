@@ -1,9 +1,11 @@
 // RpbContent: a value with its metadata, both ways. What a client sends as vtag and last_mod is passed over: both are the
 // server's to say.
 
+import CoterieAPI
 import CoteriePrimitives
 import CoterieProtobuf
 import CoterieTypes
+import CoterieWire
 import NIOCore
 
 extension Content {
@@ -17,31 +19,44 @@ extension Content {
         for pair in proto.indexes { indexes.append(try NamedValue(riak: pair)) }
     }
 
-    /// Appends the fields of an RpbContent. `withValue`: else the value is empty, as `head` wants it.
-    func writeRiak(vtag: String, withValue: Bool, into out: inout ByteBuffer) {
-        out.writeField(1, bytes: withValue ? value : ByteBuffer())
-        out.writeField(2, string: contentType)
-        out.writeField(3, string: charset)
-        out.writeField(4, string: contentEncoding)
-        out.writeField(5, string: vtag)
-        for link in links {
-            out.writeField(6) { part in
-                part.writePresent(1, string: link.bucket)
-                part.writePresent(2, string: link.key)
-                part.writePresent(3, string: link.tag)
-            }
-        }
-        if let time = written?.wall {
-            out.writePresent(7, varint: UInt64(max(0, time.milliseconds / 1_000)))
-            out.writePresent(8, varint: UInt64(max(0, time.milliseconds % 1_000)) * 1_000)
-        }
-        for (field, pairs) in [(9, metadata), (10, indexes)] {
-            for pair in pairs {
-                out.writeField(field) { part in
-                    part.writePresent(1, string: pair.name)
-                    part.writePresent(2, string: pair.value)
+}
+
+extension StoredValue {
+    /// Appends an RpbContent. `withValue`: else the value is empty, as `head` wants it.
+    func writeRiak(field: Int, withValue: Bool, into out: inout ByteBuffer) {
+        let value = withValue ? content.value : ByteBuffer()
+        let entries = content.links.count + content.metadata.count + content.indexes.count
+        out.write(atMost: 128 + 32 * entries + content.bytes - content.value.readableBytes + value.readableBytes) {
+            out in
+            out.present(field) { out in
+                out.present(1, bytes: value)
+                if !content.contentType.isEmpty { out.present(2, string: content.contentType) }
+                if !content.charset.isEmpty { out.present(3, string: content.charset) }
+                if !content.contentEncoding.isEmpty { out.present(4, string: content.contentEncoding) }
+                out.present(5) { $0.vtag(of: dot) }
+                for link in content.links {
+                    out.present(6) {
+                        $0.present(1, string: link.bucket)
+                        $0.present(2, string: link.key)
+                        $0.present(3, string: link.tag)
+                    }
                 }
+                if let time = modified {
+                    out.present(7, varint: UInt64(max(0, time.milliseconds / 1_000)))
+                    out.present(8, varint: UInt64(max(0, time.milliseconds % 1_000)) * 1_000)
+                }
+                for pair in content.metadata { out.present(9, pair) }
+                for pair in content.indexes { out.present(10, pair) }
             }
+        }
+    }
+}
+
+extension ByteWriter {
+    fileprivate mutating func present(_ field: Int, _ pair: NamedValue) {
+        present(field) {
+            $0.present(1, string: pair.name)
+            $0.present(2, string: pair.value)
         }
     }
 }

@@ -21,13 +21,19 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
         let rest: @Sendable () -> Step
     }
 
+    private struct Turn {
+        let frame: RiakFrame
+        /// What the frame asks for, once that is known.
+        var step: Step?
+    }
+
     let session: PipelinedSession
     private let logger: Logger
     private var conversation: RiakProtocol
     private var frames: FrameReader
     private var answers: AnswerQueue<Void, ByteBuffer>
     /// A frame whose turn has not come.
-    private var waiting: RiakFrame?
+    private var waiting: Turn?
     private var stream: Stream?
 
     init(
@@ -64,17 +70,24 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
         }
         guard waiting != nil || frames.waiting > 0 else { return }
         let slice = TimeSlice(on: session.roster.eventLoop)
-        while session.isOpen, answers.hasRoom, let frame = waiting.take() ?? nextFrame() {
-            // Reads count as writes here, so that two reads of one key keep their order too.
-            let reach = RiakProtocol.key(of: frame).map { Reach.key(KeyMark($0), isWrite: true) } ?? .everything
+        while session.isOpen, answers.hasRoom, var turn = waiting.take() ?? nextFrame().map({ Turn(frame: $0) }) {
+            // A login that is in progress may change what the frame comes to.
+            if turn.step == nil, RiakProtocol.isKeyed(turn.frame), answers.admits(.nothing) {
+                turn.step = step(of: turn.frame)
+            }
+            let reach = turn.step?.reach ?? .everything
             guard answers.admits(reach) else {
-                waiting = frame
+                waiting = turn
                 return
             }
-            let ticket = answers.begin(reach, (), bytes: frame.body.readableBytes)
-            perform(ticket) { () throws(RiakError) in try conversation.begin(frame) }
+            let ticket = answers.begin(reach, (), bytes: turn.frame.body.readableBytes)
+            perform(turn.step ?? step(of: turn.frame), ticket)
             if slice.isOver { return session.rest() }
         }
+    }
+
+    private func step(of frame: RiakFrame) -> Step {
+        do throws(RiakError) { return try conversation.begin(frame) } catch { return .answer(Self.frame(of: error)) }
     }
 
     private func nextFrame() -> RiakFrame? {
@@ -93,19 +106,14 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
 
     // MARK: Performing
 
-    private func perform(_ ticket: Ticket, _ step: () throws(RiakError) -> Step) {
-        do throws(RiakError) {
-            perform(try step(), ticket)
-        } catch {
-            answer(ticket, Self.frame(of: error))
-        }
-    }
-
     private func perform(_ step: Step, _ ticket: Ticket) {
         let node = conversation.node
         switch step {
         case .answer(let frames): answer(ticket, frames)
-        case .ask(let request, let then): node.perform(request, from: session.hold.flow, resuming(ticket, then))
+        case .ask(let request, let then):
+            node.perform(request, from: session.hold.flow) { [self] reply in
+                resume(ticket) { () throws(RiakError) in try then(reply) }
+            }
         case .properties(let bucket, let type, let then):
             node.properties(
                 bucket: bucket, of: type,
@@ -147,11 +155,13 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
     private func resuming<Reply>(
         _ ticket: Ticket, _ then: @escaping @Sendable (Reply) throws(RiakError) -> Step
     ) -> @Sendable (Reply) -> Void {
-        { [self] reply in
-            guard session.isOpen else { return }
-            perform(ticket) { () throws(RiakError) in try then(reply) }
-            session.scheduleTurn()
-        }
+        { [self] reply in resume(ticket) { () throws(RiakError) in try then(reply) } }
+    }
+
+    private func resume(_ ticket: Ticket, _ step: () throws(RiakError) -> Step) {
+        guard session.isOpen else { return }
+        do throws(RiakError) { perform(try step(), ticket) } catch { answer(ticket, Self.frame(of: error)) }
+        session.scheduleTurn()
     }
 
     // MARK: Answering
@@ -180,5 +190,16 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
             $0.writePresent(2, varint: UInt64(error.code.rawValue))
         }
         return out
+    }
+}
+
+extension Step {
+    /// Of the first step of a request about a key. Reads count as writes, so that two reads of one key keep their order too.
+    fileprivate var reach: Reach {
+        switch self {
+        case .ask(let request, _): .key(KeyMark(request.key), isWrite: true)
+        case .answer: .nothing
+        default: .everything
+        }
     }
 }

@@ -120,21 +120,18 @@ extension RiakProtocol {
         _ code: RequestCode, _ object: CausalObject, _ key: ObjectKey, _ type: BucketType, withValues: Bool,
         _ more: (inout ByteBuffer) -> Bool
     ) throws(RiakError) -> Step {
-        var body = ByteBuffer(capacity: Step.usualBytes + (withValues ? object.payloadBytes : 0))
-        if more(&body) {
+        var out = ByteBuffer(capacity: Step.usualBytes + (withValues ? object.payloadBytes : 0))
+        try out.writeFrame(code.answer) { (body) throws(RiakError) in
+            guard more(&body) else { return }
             let stored: StoredValues
-            do throws(RiakConventions.Refusal) {
-                stored = try StoredValues(object, of: key, kind: type.kind)
-            } catch {
+            do throws(RiakConventions.Refusal) { stored = try StoredValues(object, of: key, kind: type.kind) } catch {
                 throw RiakError(.corrupt, error.text)
             }
-            for value in stored.values {
-                body.writeField(1, expecting: value.content.bytes + 64) {
-                    value.content.writeRiak(vtag: value.vtag, withValue: withValues, into: &$0)
-                }
+            for place in stored.values.indices {
+                stored.values[place].writeRiak(field: 1, withValue: withValues, into: &body)
             }
-            body.writeField(2, bytes: stored.context.encoded())
+            body.write(atMost: 20 + stored.context.mostBytes) { $0.present(2) { stored.context.encode(into: &$0) } }
         }
-        return .answer(code, expecting: body.readableBytes + 8) { $0.writeImmutableBuffer(body) }
+        return .answer(out)
     }
 }

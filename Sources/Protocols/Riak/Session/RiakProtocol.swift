@@ -46,29 +46,12 @@ struct RiakProtocol {
     /// As Riak has it for who does not say.
     var clientID = ByteBuffer(repeating: 0, count: 4)
 
-    /// The key that a frame concerns, for the order of requests; nil for one that concerns none, or cannot be read.
-    static func key(of frame: RiakFrame) -> ObjectKey? {
-        guard let code = RequestCode(rawValue: frame.code) else { return nil }
-        let typeField: Int
-        switch code {
-        case .get: typeField = 13
-        case .put: typeField = 16
-        case .delete: typeField = 13
-        case .fetchTyped, .updateTyped: typeField = 3
-        default: return nil
+    /// Whether the frame concerns one key. `begin` then changes nothing, and may be called before the frame's turn.
+    static func isKeyed(_ frame: RiakFrame) -> Bool {
+        switch RequestCode(rawValue: frame.code) {
+        case .get, .put, .delete, .fetchTyped, .updateTyped: true
+        default: false
         }
-        var bucket = RiakBucket()
-        var key: ByteBuffer?
-        try? ProtobufReader.fields(of: frame.body) { (reader) throws(ProtobufError) in
-            switch reader.field {
-            case 1: bucket.bucket = try reader.slice()
-            case 2: key = try reader.slice()
-            case typeField: bucket.type = try reader.slice()
-            default: return false
-            }
-            return true
-        }
-        return try? bucket.key(key)
     }
 
     /// What a frame asks for.
