@@ -56,6 +56,11 @@ let lua: [LinkerSetting] = ["lua5.1-cjson", "lua5.1-bitop", "lua5.1"].flatMap {
     [.linkedLibrary(":lib\($0).a", .when(platforms: [.linux])), .linkedLibrary($0, .when(platforms: [.macOS]))]
 }
 
+/// By default, the compiler copies a large value through its type's metadata, and moves it through memory between any two steps.
+let directCopies: SwiftSetting = .unsafeFlags(
+    ["-disable-type-layout", "-disable-large-loadable-types-reg2mem"].flatMap { ["-Xfrontend", $0] },
+    .when(configuration: .release))
+
 /// A library target of ours. `uses` are our own modules, without the prefix.
 func module(
     _ name: String, at folder: String, uses: [String] = [], _ external: [Target.Dependency] = [],
@@ -69,7 +74,7 @@ func module(
         exclude: exclude,
         resources: files.isEmpty ? nil : files.map { .embedInCode($0) },
         // An embedded file is an array literal. The optimiser takes half a minute for those, and they are read once.
-        swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : [])
+        swiftSettings: strict + [directCopies] + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : [])
             + (files.isEmpty ? [] : [.unsafeFlags(["-Onone"])]))
 }
 
