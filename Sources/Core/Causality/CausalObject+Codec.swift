@@ -146,12 +146,10 @@ extension CausalObject {
             return CausalObject(context: context, sole: sibling)
         }
         let count = try headCount(at: &cursor, entries: context.count)
-        let siblings = try [Sibling](unsafeUninitializedCapacity: count) { (siblings, filled) throws(EncodingFault) in
-            try readHeads(count, at: &cursor, context) { (dot, offset, length) in
-                siblings.initializeElement(
-                    at: filled, to: Sibling(dot: dot, payload: buffer.slice(offset ..< offset &+ length)))
-                filled &+= 1
-            }
+        var siblings: [Sibling] = []
+        siblings.reserveCapacity(count)
+        try readHeads(count, at: &cursor, context) { (dot, offset, length) in
+            siblings.append(Sibling(dot: dot, payload: buffer.slice(offset ..< offset &+ length)))
         }
         return CausalObject(context: context, siblings: siblings)
     }

@@ -88,26 +88,29 @@ private struct NamedDots {
     /// Of dots that ascend.
     @inline(__always)
     mutating func has(_ dot: Dot) throws(EncodingFault) -> Bool {
-        while let replica {
-            if replica == dot.replica {
-                if counter >= dot.counter { return counter == dot.counter }
-            } else if replica > dot.replica {
-                break
-            }
-            try step()
-        }
-        return false
+        if replica != dot.replica, try !reach(dot.replica) { return false }
+        while counter < dot.counter { guard try step() else { return false } }
+        return counter == dot.counter
+    }
+
+    /// Passes the entries of lower replicas. False if the replica has none, or it is passed.
+    @inline(never)
+    private mutating func reach(_ wanted: ReplicaID) throws(EncodingFault) -> Bool {
+        while let replica, replica < wanted { _ = try step() }
+        return replica == wanted
     }
 
     mutating func end() throws(EncodingFault) -> ByteCursor {
-        while replica != nil { try step() }
+        while replica != nil { _ = try step() }
         return cursor
     }
 
+    /// False if the entry has ended.
     @inline(__always)
-    private mutating func step() throws(EncodingFault) {
+    private mutating func step() throws(EncodingFault) -> Bool {
         let distance = try cursor.varint(.siblingDistance, in: 0 ... bound - counter)
         if distance == 0 { beginEntry() } else { counter += distance }
+        return distance != 0
     }
 
     private mutating func beginEntry() {

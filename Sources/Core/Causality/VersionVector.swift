@@ -123,10 +123,10 @@ extension VersionVector {
 
     /// The last event of each entry, ascending.
     public var lastDots: [Dot] {
-        Array(unsafeUninitializedCapacity: count) { dots, filled in
-            for position in 0 ..< count { dots.initializeElement(at: position, to: dot(at: position)) }
-            filled = count
-        }
+        var dots: [Dot] = []
+        dots.reserveCapacity(count)
+        for position in 0 ..< count { dots.append(dot(at: position)) }
+        return dots
     }
 
     /// Traps, with the values, where the structure is broken: entries out of order, a counter out of range. O(count).
