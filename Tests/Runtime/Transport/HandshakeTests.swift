@@ -59,7 +59,7 @@ struct HandshakeTests {
             $0.minVersion = 7
             $0.maxVersion = 9
         }
-        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 4 to 5"))
+        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 4 to 6"))
         #expect(
             refusal { $0.speaker = .member(number: MemberNumber(9), name: "n9", nonce: 1) }.reason == .unknownMember)
         let renamed = refusal { $0.speaker = .member(number: MemberNumber(1), name: "n3", nonce: 1) }
@@ -73,14 +73,14 @@ struct HandshakeTests {
         #expect(handshake.objection(to: hello { ($0.epoch, $0.layoutDigest) = (Epoch(2), 77) }) == nil)
     }
 
-    @Test(arguments: [3, 4]) func aNodeOfAnEarlierReleaseIsToldToUpgrade(version: UInt32) throws {
+    @Test(arguments: [3, 4, 5]) func aNodeOfAnEarlierReleaseIsToldToUpgrade(version: UInt32) throws {
         let old = try #require(handshake.objection(to: hello { ($0.minVersion, $0.maxVersion) = (3, version) }))
         #expect(old.reason == .unsupportedVersion && old.text.contains("stop all nodes"))
     }
 
     @Test func aClientFromBeforeTheFirstReleaseIsToldToRebuild() {
         let old = hello { ($0.speaker, $0.minVersion, $0.maxVersion) = (.client(name: "cli"), 3, 3) }
-        let text = "protocol versions 3 to 3; n2 speaks 4 to 5: rebuild the program against the current client"
+        let text = "protocol versions 3 to 3; n2 speaks 4 to 6: rebuild the program against the current client"
         #expect(handshake.objection(to: old) == Refusal(.unsupportedVersion, text))
     }
 
@@ -100,7 +100,7 @@ struct HandshakeTests {
     }
 
     @Test func aRangeOfVersionsThatHoldsOursWillDo() {
-        #expect(handshake.objection(to: hello { ($0.minVersion, $0.maxVersion) = (0, 5) }) == nil)
+        #expect(handshake.objection(to: hello { ($0.minVersion, $0.maxVersion) = (0, 7) }) == nil)
     }
 
     @Test func pausesDoubleUpToABoundAndAreShortAgainAfterSuccess() {
