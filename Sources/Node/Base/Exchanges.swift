@@ -1,3 +1,5 @@
+// One acknowledgement answers all writes of a tick that have the same outcome.
+
 import CoteriePrimitives
 
 /// The correlation ids of one or more writes that get the same acknowledgement, in order. A single id needs no allocation.
