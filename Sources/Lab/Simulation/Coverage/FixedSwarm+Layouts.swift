@@ -42,7 +42,7 @@ extension FixedSwarm {
         ])
 
     static let layoutsWithTwoBadDisks = FixedSwarm(
-        seeds: 500, options: { ($0.changesLayouts, $0.hasTwoBadDisks) = (true, true) },
+        seeds: 1_000, options: { ($0.changesLayouts, $0.hasTwoBadDisks) = (true, true) },
         regressions: [
             Regression(handover + [.corruptRecord], "a slot waited for a record that two owners had lost"),
             Regression(handover, "a successor emptied a partition that it had reported complete"),
